@@ -73,8 +73,8 @@ impl Catalogue {
     }
 }
 
-/// Recommends the key-value challenges if a name such as `my-raft` suggests that the user is writing a consensus
-/// server. `Catalogue::similar` only compares spellings, so it may suggest challenges for another kind of server.
+/// Recommends the key-value challenges if the name sounds like a consensus server, as `my-raft` does.
+/// `Catalogue::similar` isn't enough for this: it only compares spellings, so it can suggest unsuitable challenges.
 pub(crate) fn consensus_advice(typed: &str) -> String {
     let typed = typed.to_lowercase();
     match ["raft", "paxos", "consensus"].iter().any(|word| typed.contains(word)) {

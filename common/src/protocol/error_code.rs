@@ -34,7 +34,6 @@ pub enum ErrorCode {
     Other(u32),
 }
 
-/// Every code that has a name.
 const NAMED: [ErrorCode; 11] = [
     ErrorCode::Timeout,
     ErrorCode::NodeNotFound,

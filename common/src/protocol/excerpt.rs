@@ -15,7 +15,7 @@ pub fn excerpt(text: impl AsRef<[u8]>) -> String {
     excerpt_of(text, text.len())
 }
 
-/// Like [`excerpt`], when only the `beginning` of the text is available. `length` is the whole text's length in bytes.
+/// Like [`excerpt`], but takes only the start of a text. `length` is the length of the whole text, in bytes.
 pub fn excerpt_of(beginning: &[u8], length: usize) -> String {
     // Decode just enough to see whether there are more than `MAX_CHARS` characters. Each takes at most four bytes.
     let enough = beginning.len().min(4 * (MAX_CHARS + 1));

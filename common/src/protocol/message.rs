@@ -60,7 +60,8 @@ impl Message {
         })
     }
 
-    /// Parses the body's `type`, `msg_id` and `in_reply_to`. `Id` is `u64`, or [`MessageId`] to accept any integer.
+    /// Parses the body's `type`, `msg_id` and `in_reply_to`. The two IDs are parsed as the type `Id`, which can be
+    /// `u64` or [`MessageId`]. Use `MessageId` to accept any integer.
     ///
     /// Fails with [`ErrorCode::MalformedRequest`] if `type` isn't a string, or an ID isn't an integer.
     pub fn header<'a, Id: Deserialize<'a>>(&'a self) -> Result<Header<'a, Id>> {

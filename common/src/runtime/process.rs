@@ -1,4 +1,4 @@
-//! Creates the `Host` (a node's environment, such as its disk) for a node that runs as a process.
+//! Creates the `Host` for a node that runs as a process. A `Host` is the node's environment, such as its disk.
 
 use std::env;
 use std::sync::Arc;
@@ -7,8 +7,6 @@ use super::disk_file::DiskFile;
 use super::host::{Host, msg_id_base_after};
 
 impl Host {
-    /// The host for this process.
-    ///
     /// A restarted node must not reuse message IDs, so each restart gets a new range of IDs. The workbench passes the
     /// restart count in an environment variable. If that variable is missing, IDs start at a random number for a node
     /// in a cluster, and at 1 for a node that is run by hand.

@@ -69,7 +69,7 @@ impl<H: Handler> Inspect for Adapter<H> {
 }
 
 /// Returns the server's reply to `request`, or `None` if the handler doesn't reply immediately. The reply is not sent.
-/// `with_outbox` receives an outbox that captures the reply. It must return a server that uses this outbox.
+/// `with_outbox` must return a server that uses the given outbox, so that the reply can be captured.
 fn reply_at_once(
     request: &Message,
     with_outbox: &dyn Fn(Outbox) -> Arc<dyn DynHandler>,

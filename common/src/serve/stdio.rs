@@ -77,7 +77,7 @@ fn stdin() -> Box<dyn AsyncRead + Unpin> {
 /// flushed whenever no input is ready. The node reads no input while it waits to write. A slow reader therefore can't
 /// make the output buffer grow without bound.
 ///
-/// `seed` is used as in [`serve`](crate::serve). Fails if writing to `output` fails.
+/// `seed` seeds the node's random numbers, as in [`serve`](crate::serve). Returns an error if writing fails.
 pub async fn serve_streams<H: Handler>(
     input: impl AsyncRead + Unpin,
     output: impl Write,

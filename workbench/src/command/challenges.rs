@@ -74,7 +74,7 @@ fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
 fn details(catalogue: &Catalogue, name: &str) -> Result<String, Error> {
     let flags = catalogue.flags(name, FlagsFor::Maelstrom)?;
     let mut targets = catalogue.flags(name, FlagsFor::Workbench { draws: true })?;
-    // `targets` still contains `--draw` and all of `flags`, in their original order. Remove them.
+    // Keep only the targets: remove `--draw` and the words in `flags`. Both lists have those words in the same order.
     let mut shared = flags.iter().peekable();
     targets.retain(|word| shared.next_if_eq(&word).is_none() && word != "--draw");
     Ok(format!(

@@ -56,7 +56,7 @@ impl CheckArguments {
             ..WorkloadOptions::of_models(&self.consistency_models)
         };
         let has_flags = self.workload.is_some() || flags != WorkloadOptions::default();
-        // Given a path such as `store/latest/history.json`, judge the whole run. With flags, check only that file.
+        // A file such as `store/latest/history.json` means the whole run, unless the user passed flags.
         let run = run_that_wrote(&self.store);
         if !self.store.is_dir() && (has_flags || self.store.exists() && run.is_none()) {
             return check_history(import::read(&self.store, self.workload)?, &flags);

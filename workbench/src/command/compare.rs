@@ -30,7 +30,7 @@ pub struct CompareArguments {
     #[arg(long, value_name = "NUMBER", default_value_t = 200, value_parser = whole(1..=u64::MAX))]
     seeds: u64,
 
-    /// For each stage, a command that reproduces a run. It is printed with the seed [default: the stage's executable]
+    /// The commands to suggest for reproducing a run, one per stage. The seed is added [default: the executables]
     #[arg(long, num_args = 2, value_names = ["FROM", "TO"])]
     reproduce_with: Vec<String>,
 

@@ -53,7 +53,6 @@ struct Pruned {
     spared: Vec<(PathBuf, String)>,
 }
 
-/// Removes old runs and sweeps from the store, unless they may still be needed.
 fn prune(root: &Path, keep: usize) -> Result<Pruned, Error> {
     let linked = linked(root)?;
     let is_linked =

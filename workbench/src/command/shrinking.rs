@@ -200,7 +200,8 @@ pub(super) fn make_scenario_command(
     let make = Invocation::read(options.reproduce_with.as_deref()?)?;
     let goal = match node {
         None => Goal::Simulate,
-        // `make run BIN=…` finds a custom workload through the challenge's name, which a scenario doesn't record.
+        // `make run BIN=…` can't run a custom workload's scenario. It needs the challenge's name to find the workload,
+        // and a scenario doesn't record that name.
         Some(_)
             if options.added().custom_workload.is_some() && make.get(Variable::Bin).is_some() =>
         {

@@ -59,7 +59,7 @@ impl TestArguments {
                     Folders { logs: store.node_logs(), disks: store.node_disks(), run_in_own };
                 Processes::start(&node, &options.nodes, folders, logs).map(Cluster::Processes)
             };
-            // Caveats here are warnings about nondeterminism. Real processes aren't expected to be deterministic.
+            // Don't warn about nondeterminism, because real processes aren't expected to be deterministic.
             let caveats = Box::new(|_: &Store, _| vec![]);
             let prepared = PreparedRun::new(&options, console);
             let ended = prepared.run(&mut ctrl_c, Watchdog::default(), start, caveats).await;

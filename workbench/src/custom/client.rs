@@ -61,7 +61,7 @@ impl<W: Workload> Session for CustomSession<W> {
         }
     }
 
-    /// Picks one kind of request for each `turn`, in round-robin order.
+    /// Cycles through the workload's kinds of request as `turn` increases.
     fn probe(&self, _main_phase: &History, number: usize, turn: usize) -> Option<Request> {
         let (number, rng) =
             (FIRST_PROBE + number as u64, &mut random::generator(number as u64, "probes"));

@@ -13,9 +13,10 @@
 //! Different orders often reach the same *configuration*: the same applied operations and model state. The search
 //! explores it only once. This is the just-in-time algorithm from Lowe, "Testing for linearizability" (2017).
 //!
-//! An operation with an unknown outcome may be applied at any later time, or never. Leaving it unapplied keeps more
-//! options open. Suppose the search has already reached a configuration without applying such an operation. If it
-//! later gets to the same point by applying that operation, it has nothing new to try, so it backtracks.
+//! An operation with an unknown outcome, such as a write that timed out, may be applied at any later time, or never.
+//! Suppose that two orders reach the same point in the history with the same state, but only the second order has
+//! applied that write. The first order can still apply the write later, so it has all the options of the second.
+//! If the search has already explored the first order, it skips the second.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -64,7 +65,6 @@ struct Branch<State> {
     tried: usize,
 }
 
-/// The calls, arranged for the search.
 struct Timeline {
     /// For each response, the operations that are in progress when it arrives. The response's own operation comes
     /// first. Operations with an unknown outcome are not included.
@@ -167,8 +167,7 @@ impl Timeline {
 /// The configurations that the search has reached, and the work that it has done.
 #[derive(Default)]
 struct Visited {
-    /// The key is a frontier and the hash of a state. The search can reach the same key several times, so the value
-    /// lists the `Branch::used` set of each recorded visit.
+    /// The recorded visits to each frontier and state hash. Each visit is stored as its `Branch::used` set.
     used: BTreeMap<(Frontier, u64), Vec<Vec<usize>>>,
     work: u64,
 }

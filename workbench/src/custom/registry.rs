@@ -1,7 +1,7 @@
 //! The custom workloads that this process knows, by name.
 //!
-//! A workload is *defined* if its code is in this program. Commands such as `watch` and `report` only run a stage's
-//! program or read stored runs, so they don't need the code. They *declare* a *stand-in*: a workload with only a name.
+//! A workload is *defined* if its code is in this program. Some commands don't need the code. For example, `report`
+//! just reads stored runs. Such a command *declares* the workload instead, which creates a *stand-in* with only a name.
 
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -189,8 +189,8 @@ impl CustomWorkload for KnownWorkload {
     }
 }
 
-/// The session of a stand-in workload. It never runs. Its only job is to let this process accept any flag or scenario,
-/// which the stage's program validates later.
+/// The session of a stand-in workload. It never runs, and it accepts any flag or scenario. The stage's program
+/// validates the flags and the scenario later.
 struct StandInSession;
 
 impl Session for StandInSession {

@@ -1,5 +1,5 @@
-//! Access control. Any page in the user's browser can send requests to this server. Another site can't read the
-//! responses, but only because the browser hides them from pages of other origins.
+//! Access control. Any page in the user's browser can send requests to this server. The browser normally stops other
+//! sites from reading the responses, because it shows a response only to pages of the same origin.
 //!
 //! A site can get around that rule by making its own host name resolve to this machine (*DNS rebinding*). The browser
 //! then treats the site's pages and ours as one origin. But the `Host` header still contains the site's name, so we

@@ -31,7 +31,8 @@ pub struct Survey {
     has_unkeyed: bool,
     /// Whether any register operation has a value that looks like `[key value]`.
     has_keyed: bool,
-    /// Whether a value proves that there is only one register. A nil doesn't, because it may just omit its key.
+    /// Whether the history certainly has only one register. For example, a write of a plain `3` proves this. A value of
+    /// `nil` proves nothing, because it could be short for `[key nil]`.
     is_one_register: bool,
     has_untimed: bool,
     /// Whether there is a non-integer key. If so, all keys are numbered, because the checkers need integers.
@@ -211,7 +212,7 @@ impl Converter {
         self.imported.history.complete(operation, time, outcome);
     }
 
-    /// The event's time. If the timestamps look like dates, such as Unix time, they are measured from the first one.
+    /// The event's time. If the history seems to use absolute times, such as Unix time, its first event becomes time 0.
     fn time(&mut self, event: &ForeignEvent) -> Time {
         const YEAR: i64 = 365 * 24 * 3_600 * 1_000_000_000;
         self.events += 1;

@@ -60,7 +60,7 @@ fn for_each_event(
     text: &str,
     take: &mut dyn FnMut(ForeignEvent) -> Result<(), String>,
 ) -> Result<(), String> {
-    // Remember the first error: after an error, the JSON readers may pass the same item again to find its line number.
+    // The JSON readers may retry a rejected item to find its line number. Remember the error, and return it again.
     let mut rejection = Ok(());
     let mut take = |json| {
         rejection.clone()?;

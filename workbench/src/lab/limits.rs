@@ -1,4 +1,4 @@
-//! Size limits for experiments (scripted runs). A URL can contain a huge experiment, and opening the URL would run it.
+//! Size limits for experiments (scripted runs). Without these limits, just opening a URL could start a huge experiment.
 
 use world::error::Error;
 use world::plan::scenario::Scenario;

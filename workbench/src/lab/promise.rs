@@ -54,7 +54,7 @@ fn workload_guarantee(options: &Options) -> String {
     value.and_then(|value| value.get_help().map(ToString::to_string)).unwrap_or_default()
 }
 
-/// The extra guarantees that the flags and steps turn on, each as `(names of its violations, description)`.
+/// The extra guarantees that this run must meet. Each description is paired with the findings that violate it.
 fn optional_guarantees(
     options: &Options,
     run: &FinishedRun,

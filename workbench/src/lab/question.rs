@@ -20,7 +20,7 @@ pub enum Question {
     Run(Experiment),
     /// Runs the experiment, but answers only with its [`LabVerdict`].
     Judge(Experiment),
-    /// Tries each step separately, by adding it to the experiment. The answer has one [`LabVerdict`] per step.
+    /// Runs the experiment once per given step, with only that step added. The answer has one [`LabVerdict`] per run.
     Try(Experiment, Vec<LabStep>),
     /// Shrinks the experiment. The answer has the smallest failing `experiment`, and its number of `nodes`.
     Shrink(Experiment),

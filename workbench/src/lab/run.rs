@@ -40,8 +40,8 @@ pub struct LabRun {
     pub verdict: LabVerdict,
     /// The run's [`trace`], for the replay.
     pub trace: Box<RawValue>,
-    /// Scenarios identify a message as the nth one sent on its link. This holds n for each message in `trace`.
-    /// Messages between servers are numbered from 1. Other messages get 0.
+    /// A number for each message in `trace`. For example, the third message from n0 to n1 gets 3. Scenarios use these
+    /// numbers to identify messages. A message that isn't between two servers gets 0.
     nth: Vec<usize>,
     /// The guarantee that the run broke. For a run without violations, every guarantee that was checked.
     promise: String,
@@ -80,7 +80,7 @@ struct LabReply {
 #[derive(Debug, Serialize)]
 struct LabReason {
     heading: String,
-    /// The heading as a statement, for use as the verdict's headline. `None` if the heading only names a category.
+    /// A sentence that says what went wrong, if there is one. It can replace the verdict's headline.
     #[serde(skip)]
     violation: Option<String>,
     lines: Vec<String>,
@@ -173,7 +173,7 @@ fn why(run: &FinishedRun, explanation: &Explanation) -> Vec<LabReason> {
     reasons.zip(paragraphs).map(reason).collect()
 }
 
-/// Turns a heading into a statement of what happened. `None` if the heading only names a category, such as an anomaly.
+/// Turns a heading into a sentence about what happened. Returns `None` for a heading like the name of an anomaly.
 fn statement(heading: &str) -> Option<&str> {
     heading.strip_prefix("Why ").or_else(|| heading.strip_suffix(" (not checked by Maelstrom)"))
 }

@@ -24,8 +24,8 @@ pub(super) const LIVENESS_WORKLOADS: &str = "lin-kv, txn-list-append and unique-
 /// The range of `--liveness`, in seconds. A shorter check could not try every kind of operation.
 const LIVENESS_SECONDS: std::ops::RangeInclusive<f64> = 1.0..=600.0;
 
-/// The smallest allowed `--max-downtime`. The check sends each node one request per `PROBE_INTERVAL`. If only the
-/// leader accepts requests, successful operations are a whole interval apart, even in a healthy cluster.
+/// The smallest allowed `--max-downtime`. A healthy cluster could exceed a lower limit: each node gets one request per
+/// `PROBE_INTERVAL`, and in some designs only the leader accepts requests.
 const MIN_DOWNTIME_MILLIS: u64 = PROBE_INTERVAL.as_millis() as u64;
 
 /// The largest `--clock-skew`: an hour.
@@ -42,10 +42,10 @@ pub(crate) struct AddedFlags {
     #[serde(skip)]
     pub churn: bool,
 
-    /// With --churn, make a quarter of the seeds run a race: a planned interleaving of requests and faults. With
-    /// --write-free-reads, an eighth of the seeds run a race that tests reads. With --max-disk-overhead, an eighth run
-    /// a race that tests snapshots. In lin-kv, --consensus also forbids a read to report a written key as missing.
-    /// --consensus=false turns this off (not in Maelstrom)
+    /// With --churn, make a quarter of the seeds run a race: a planned interleaving of requests and faults.
+    /// --write-free-reads adds a race that tests reads, and --max-disk-overhead adds a race that tests snapshots. Each
+    /// added race uses an eighth of the seeds. In lin-kv, --consensus also requires reads to find every key that
+    /// has been written. --consensus=false turns the flag off (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = FAULTS)]
     pub consensus: bool,
@@ -234,12 +234,14 @@ impl Options {
         plan
     }
 
-    /// Whether `--consensus` adds the rule that reads must find every written key. `--no-cas` already has this rule.
+    /// Whether `--consensus` adds the rule that reads must find every written key. Returns false with `--no-cas`,
+    /// because that flag already enforces the rule.
     pub(super) fn requires_keys(&self) -> bool {
         self.added().consensus && self.workload == WorkloadKind::LinKv && !self.added().no_cas
     }
 
-    /// Whether the run may pass even if no `cas` succeeds, because `--read-fraction` may leave too few writes.
+    /// Whether the run is allowed to pass without a successful `cas`. With `--read-fraction`, there can be so few
+    /// writes that no `cas` finds the value that it expects.
     pub(crate) fn is_mostly_reads(&self) -> bool {
         let has_fraction = self.added().read_fraction.is_some();
         has_fraction && self.workload == WorkloadKind::LinKv && self.availability.is_none()

@@ -89,8 +89,8 @@ impl Options {
         self.nemesis = self.faults.iter().filter_map(|fault| fault.of_nemesis()).collect();
         self.nemesis_interval = (!self.nemesis.is_empty() || self.added().has_clock_faults)
             .then_some(interval.max(Duration::from_millis(1)));
-        // Relax the checks. A server can't answer while it is down, so don't count those failures against it. The
-        // limits on messages, bytes, hot keys and latency assume a healthy cluster, so remove them.
+        // A node can't answer while it is down, so excuse the operations that fail for that reason.
+        // Remove the cost limits, because they assume a healthy cluster.
         self.targets.excuse_outages |= !self.outage_kinds().is_empty();
         self.remove_cost_limits();
         // Skip the downtime check. Message loss continues during that check, so even a correct server would fail it.

@@ -17,8 +17,8 @@ impl Options {
         self.added().initial_members.is_some_and(|members| members < self.nodes.count())
     }
 
-    /// Adds random reconfigurations to `plan`, if there are spare nodes. `faults` has the times of the plan's faults, if
-    /// they are known.
+    /// Adds random reconfigurations to `plan`, if there are spare nodes.
+    /// `faults` lists the times of the plan's faults. Pass an empty slice if those times are unknown.
     pub(super) fn with_reconfigurations(
         &self,
         plan: Plan,
@@ -30,7 +30,7 @@ impl Options {
         plan.with_reconfigurations(reconfigurations(draw, initial, faults, self.latency, seed))
     }
 
-    /// Chooses the node count for `--churn`. Small counts are favoured: with fewer spares, more faults hit members.
+    /// Chooses the number of nodes for `--churn`. Prefers small clusters, so that fewer faults are wasted on spares.
     pub(super) fn draw_node_count_with_spares(&self, rng: &mut StdRng) -> Option<usize> {
         let initial = self.added().initial_members?;
         Some(pick(&[initial + 2, 2 * initial, self.nodes.count()], rng))

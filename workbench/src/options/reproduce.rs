@@ -100,7 +100,6 @@ impl Options {
     }
 }
 
-/// Rewrites a command line to use `subcommand` and a single seed.
 pub(crate) fn with_seed(
     arguments: impl Iterator<Item = String>,
     subcommand: &str,

@@ -101,8 +101,7 @@ impl Options {
         drawn
     }
 
-    /// Describes the effect of `--draw`, for the end of a run's one-line description. The random choices are listed
-    /// only if `for_seed` has already made them.
+    /// A suffix for the run's description, such as ", varied by each seed". After `for_seed`, lists the random choices.
     pub(super) fn describe_draw(&self) -> String {
         if self.is_drawing() {
             let churn = match (self.draws_churn(), self.draws_races()) {
@@ -140,8 +139,8 @@ impl Options {
     ///
     /// - The run has a scenario.
     /// - The run has a latency limit. Every randomised option would change the measured latency.
-    /// - A flag such as `--max-msgs-per-op` follows `--draw` on the command line. Flags after `--draw` apply to every
-    ///   run, but a randomised run doesn't check limits on messages, bytes or hot keys.
+    /// - A limit on messages, bytes or hot keys follows `--draw`, as in `--draw --max-msgs-per-op 30`. The user wants
+    ///   every run to check that limit, but a randomised run would ignore it.
     pub(super) fn is_drawing(&self) -> bool {
         let limits_latency = self.targets.max_latency.or(self.targets.max_median_latency).is_some();
         self.may_draw("max_msgs_per_op")
@@ -208,8 +207,8 @@ impl Options {
         }
     }
 
-    /// Sometimes allows only two writes per key. The final reads see only the last write to each key. With fewer writes
-    /// per key, more of the writes get checked.
+    /// Limits some runs to two writes per key, so that more of the writes get checked. The final reads can see only the
+    /// last write to each key.
     fn draw_writes_per_key(&mut self, rng: &mut StdRng) {
         if self.workload_options.final_reads && self.may_draw("max_writes_per_key") && rng.random()
         {

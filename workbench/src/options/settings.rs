@@ -57,8 +57,8 @@ impl Options {
     pub(crate) fn settings(&self, seed: u64) -> Vec<(String, String)> {
         let seed = (seed != DEFAULT_SEED).then_some(seed);
         let mut options = Options { seed, ..self.clone() };
-        // In a scenario, `--consensus` only requires reads to find every written key. Omit the flag where it has no
-        // effect: if the workload isn't `lin-kv`, or if `--no-cas` already requires this.
+        // In a scenario, `--consensus` does just one thing: it adds the rule that reads must find every written key.
+        // Omit the flag if it would make no difference.
         options.added_mut().consensus = self.requires_keys();
         // A scenario lists its operations, so `--read-fraction` is needed only if it affects the verdict.
         options.added_mut().read_fraction.take_if(|_| !self.is_mostly_reads());

@@ -36,8 +36,7 @@ impl Options {
         (self.added_mut().max_downtime, self.added_mut().minority_links) = (None, None);
     }
 
-    /// With `--churn`, decides whether to run the downtime check for this seed. Random latency is turned off before the
-    /// check starts, because a few slow messages in a row would look like downtime.
+    /// With `--churn`, decides whether to run the downtime check for this seed.
     pub(super) fn draw_downtime_check(&mut self, seed: u64) {
         let is_chosen = match self.added().race {
             Some(race) => race == Race::SlowElection,
@@ -46,6 +45,7 @@ impl Options {
         if !is_chosen && self.may_draw("max_downtime") {
             self.remove_downtime_check();
         }
+        // Turn random latency off before the check starts. A few slow messages in a row would look like downtime.
         if self.added().max_downtime.is_some()
             && self.latency_dist.is_some()
             && !self.latency.is_zero()

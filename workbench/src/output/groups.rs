@@ -31,7 +31,7 @@ pub struct RunGroups {
     warned: BTreeMap<String, FailedRuns>,
     /// Whether any valid run had a kill that could have revealed lost state.
     has_tried_restarts: bool,
-    /// Whether partitions could explain all the missing values of the failed runs. `None` if no values were missing.
+    /// Whether partitions could be the cause in every run that failed with missing values. `None` if no run did.
     blames_partitions: Option<bool>,
 }
 
@@ -50,7 +50,7 @@ pub struct FailedRuns {
 
 const NO_PARTITION: &str = "no partition";
 
-/// Valid runs that had the same kinds of faults. Without kills or pauses, runs are grouped by partition shape.
+/// Valid runs that had the same kinds of faults. Runs that had only partitions are grouped by partition shape.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PassedRuns {
     /// What the runs have in common, such as `majority and one`, `no partition` or `partitions and kills`.

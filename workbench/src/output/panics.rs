@@ -104,7 +104,7 @@ pub(crate) struct PanicSearch {
 enum Awaited {
     /// The message of a Rust panic. The string is the `panicked at` line that came before the message.
     Message(String),
-    /// The exception that ends a Python traceback. Its line is indented by at most this many characters.
+    /// The last line of a Python traceback, such as `KeyError: 'a'`. The number is that line's maximum indentation.
     Exception(usize),
     /// Ruby's exception, on the next line.
     NextLine,

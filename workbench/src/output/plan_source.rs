@@ -20,8 +20,8 @@ const MIN_OPERATIONS: usize = 20;
 pub(crate) enum PlanSource {
     Seed,
     Scenario,
-    /// A seed or a scenario, with the `lin-kv` workload, `--read-fraction` and no availability requirement. Such a run
-    /// may have so few writes that no `cas` can succeed.
+    /// A `lin-kv` run that may have too few writes for any `cas` to succeed: see `Options::is_mostly_reads`. The run
+    /// can come from a seed or from a scenario.
     MostlyReads,
 }
 

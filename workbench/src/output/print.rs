@@ -49,7 +49,7 @@ pub(crate) fn render_summary_with(
     )
 }
 
-/// For a run without a verdict, a sentence with the paths of the stored run and of its report, if any.
+/// Renders a sentence that says where the run and its report are stored. It is printed when a run has no verdict.
 pub fn render_places(store: &Path, report: Option<&str>) -> String {
     let report = report.map_or_else(String::new, |report| format!("; its report is {report}"));
     format!("The record is in {}{report}", store.display())

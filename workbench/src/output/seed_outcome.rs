@@ -65,7 +65,7 @@ pub struct SeedOutcome {
     /// How many times a node was paused.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub pauses: usize,
-    /// How long nodes blocked the simulation's thread, in real time. Zero unless it was nearly always blocked.
+    /// How long nodes blocked the simulation's thread, in real time. Zero unless they did so for nearly the whole run.
     #[serde(skip)]
     pub slept: Duration,
 }
@@ -179,7 +179,7 @@ impl SeedOutcome {
     }
 
     /// Details of the failure: the error, the number of lost values, or the missed targets. Returns `None` if the run
-    /// failed because of some other violation, since these details would only distract from it.
+    /// failed because of a violation other than lost values. The numbers would only distract from that violation.
     pub fn details(&self) -> Option<String> {
         if let Some(error) = &self.error {
             return error.lines().next().map(str::to_owned);

@@ -103,7 +103,7 @@ impl Summary {
         self.0.add(label, cut(words, MAX_ENTRY_CHARS));
     }
 
-    /// Adds up to `limit` rows under one label. If more rows remain, `describe_rest` gets their number.
+    /// Adds up to `limit` rows under one label. Any further rows are replaced by a line such as `and 3 more nodes`.
     fn list(
         &mut self,
         mut label: &str,

@@ -1,4 +1,4 @@
-//! `sweep.json`: the settings and statistics of a sweep, a test of many seeds. Each run's outcome is in `runs.jsonl`.
+//! A sweep tests many seeds. Its settings and statistics are in `sweep.json`. Each run's outcome is in `runs.jsonl`.
 
 use std::ops::Range;
 

@@ -21,7 +21,7 @@ const MAX_LISTED: usize = 3;
 pub struct Tally {
     runs: u64,
     endless: u64,
-    /// The key `None` counts the runs without a verdict.
+    /// The number of runs with each verdict. Runs without a verdict are stored under `None`.
     verdicts: BTreeMap<Option<Verdict>, u64>,
     lost: u64,
     findings: BTreeMap<String, u64>,
@@ -47,7 +47,6 @@ pub struct SmallestRun {
 }
 
 impl SmallestRun {
-    /// Adds the rows about this run to a summary.
     pub(crate) fn add_to(&self, rows: &mut Rows) {
         rows.add("Smallest", format!("{} are enough to reproduce it", self.size));
         if let Some(Paragraph { heading, lines, .. }) = &self.why {

@@ -121,8 +121,8 @@ pub fn run(text: &str, store: &Store) -> Result<Option<Json>, Error> {
     })))
 }
 
-/// Whether a `run.json` without the key `plan-source` describes a scenario. Earlier versions recorded this only in the
-/// run's one-line description, as in `echo on 1 node: a scenario of 2 steps`.
+/// Whether an old run was a scenario. Before `run.json` had the key `plan-source`, only the run's introduction said so:
+/// `echo on 1 node: a scenario of 2 steps`.
 pub fn is_scenario(introduction: &str) -> bool {
     introduction.contains(": a scenario of ")
 }
@@ -173,8 +173,8 @@ pub fn is_first_version(store: &Store) -> Result<bool, Error> {
     store.read("run.json", |file| Ok(is_first(&read_value(file)?)))
 }
 
-/// Upgrades a `history.json` by adding two fields that the first version didn't record. Each read gets the number of
-/// its values that were never broadcast. Each malformed reply gets a kind, which is a copy of its error text.
+/// Upgrades a `history.json`. For each read, adds a count of the returned values that no client had broadcast.
+/// The first version didn't classify malformed replies, so a reply's error text is reused as its kind.
 pub fn history(file: impl BufRead) -> io::Result<String> {
     let mut events = vec![];
     let mut broadcast = 0;

@@ -24,7 +24,7 @@ pub(crate) struct ProcessRun {
     pub recording: Recording,
     /// What the checks found, or why there is no verdict.
     pub outcome: Result<Results, Error>,
-    /// Whether the verdict was replaced with an error, because the machine's load may have made the run fail.
+    /// Whether the run may have failed only because the machine was overloaded. If so, `outcome` is an error.
     pub is_spoiled: bool,
     pub(super) has_called_service: bool,
     pub(super) journal: String,

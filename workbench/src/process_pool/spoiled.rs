@@ -8,9 +8,9 @@
 //! A *backlog* is a worse kind of delay: the workbench falls behind in delivering messages, and the run's clock keeps
 //! running. Clients time out, and values in queued messages appear to be lost, so nothing can be judged.
 //!
-//! Even a light load raises latencies. So a missed latency target doesn't count if the time spent waiting for a
-//! processor could explain the miss. For example, suppose that the target is 400 ms and a thread waited 10% of the
-//! time. Load may then explain a latency of 440 ms, but not a latency of 500 ms.
+//! Even a light load raises latencies, so a run that narrowly misses a latency target may get no verdict. For example,
+//! suppose that the target is 400 ms, and that a thread waited for a processor 10% of the time. Load may then explain
+//! a latency of 440 ms, but not a latency of 500 ms.
 
 use std::io;
 

@@ -117,8 +117,8 @@ impl Traffic {
         }
     }
 
-    /// Finds the longest time window that ends at `at` and whose messages fit within `limit`. Returns its start.
-    /// Messages are counted by whole intervals.
+    /// Goes back in time from `at`, one interval at a time, and adds up the messages sent. Stops before the total
+    /// exceeds `limit`, and returns the time reached.
     pub(super) fn shortly_before(&self, at: Time, limit: Volume) -> Time {
         let index = ((at.seconds() / self.stretch) as usize).min(self.stretches - 1);
         let volumes = self.volumes[..=index].iter().enumerate().rev();

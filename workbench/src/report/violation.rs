@@ -66,8 +66,7 @@ pub(crate) struct Evidence {
     pub symptoms: Vec<Symptom>,
     /// The lost value, if the violation is that reads are missing a value.
     pub missing: Option<usize>,
-    /// For some violations, `symptoms` has only the writes that caused the problem. This field then holds the final
-    /// reads that reveal the problem.
+    /// The final reads that reveal the violation, if `symptoms` has only the writes that caused it.
     pub final_reads: Vec<Symptom>,
 }
 
@@ -92,7 +91,7 @@ impl FirstViolation {
 
     /// Like [`FirstViolation::explained`], but also uses the history, in two cases:
     ///
-    /// - If nodes made no progress after the faults, the focus also includes the last request to any of those nodes.
+    /// - If some nodes made no progress after the faults, the last request sent to one of them is added to the focus.
     /// - If an invalid run has no explanation, the violation consists of the first operations that failed.
     pub fn of(
         info: &RunInfo,

@@ -85,7 +85,7 @@ impl Rejection {
         format!("{node} {verb} {}: {}", self.message, self.reason)
     }
 
-    /// Similar rejections have the same kind. Quoted values vary between messages, so the kind omits them.
+    /// A key for grouping similar rejections. It omits numbers and quoted values, because they vary between messages.
     fn kind(&self) -> String {
         let unquoted = self.reason.split('"').step_by(2).flat_map(str::chars);
         unquoted.filter(|character| character.is_alphabetic()).collect()

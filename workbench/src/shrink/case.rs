@@ -101,8 +101,8 @@ impl Case {
         self.with_steps(steps)
     }
 
-    /// Replaces the steps. Renumbers the partitions as 0, 1, 2, …, and does the same for submitted values, such as the
-    /// values that clients broadcast.
+    /// Replaces the steps, and renumbers the partitions from 0. In a workload like `broadcast`, the values that clients
+    /// submit are also renumbered from 0.
     pub fn with_steps(&self, mut steps: Vec<Step>) -> Case {
         let started = steps.iter_mut().filter_map(|step| match &mut step.action {
             Action::Partition(partition) => Some(partition),
@@ -137,7 +137,7 @@ impl Case {
         case
     }
 
-    /// Makes the final order list each worker exactly once, after the number of workers has changed.
+    /// Updates `final_order` after the number of workers has changed. Each worker must appear in it exactly once.
     fn fit_final_order(&mut self) {
         let workers = self.options.workers();
         if let Some(order) = &mut self.scenario.final_order {

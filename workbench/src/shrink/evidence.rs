@@ -18,7 +18,7 @@ use crate::shrink::search::invocations;
 
 /// Where to look for the cause of one violation. A clue comes from the violation's explanation.
 pub struct Clue {
-    /// The operations involved, as indexes in the order of invocation.
+    /// The indexes of the operations involved. Operations are numbered in the order in which they were invoked.
     pub operations: Vec<usize>,
     /// The time of the violation.
     pub at: Time,

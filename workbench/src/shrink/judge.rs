@@ -10,14 +10,14 @@ use super::failure::FailureKind;
 
 /// Decides whether a candidate fails.
 pub trait Judge {
-    /// Whether the search may try another candidate. `best` is the smallest failing case after `runs` runs.
+    /// Whether the search may try another candidate. The arguments describe the search's progress so far.
     fn may_continue(&mut self, best: &Case, failure: FailureKind, runs: usize) -> bool;
 
     /// Charges the cost of copying `base` to the search's work budget.
     fn count_copy(&mut self, _base: &Case) {}
 
-    /// Runs and judges a candidate. Each of the `delays` sets the latency of one message. It identifies that message by
-    /// its link and the time when it was sent.
+    /// Runs and judges a candidate. `delays` sets the latencies of individual messages.
+    /// Each message is identified by its link and the time when it was sent.
     fn attempt(&mut self, case: &Case, delays: &[Delay]) -> Attempt;
 }
 

@@ -1,8 +1,8 @@
 //! Shrinks runs that end with a liveness check, which tests that the cluster makes progress after the faults end.
 //!
-//! The run that is being shrunk is called the *case*. If the failure comes from the liveness check or a later check,
-//! the case keeps that check. The simulator generates the check's steps in each attempt, so shrinking can't remove
-//! them. For any other failure, the checks become ordinary scenario steps, which can be removed one by one.
+//! The liveness check and the checks after it add steps to the end of a run. The simulator generates these steps, so
+//! shrinking can't remove them one by one. If one of these checks found the failure, we keep that check. Otherwise,
+//! we replace the checks with ordinary scenario steps, which shrinking can remove.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -54,7 +54,7 @@ impl Case {
         // Set the kind of link failure explicitly, so that the scenario file records it.
         case.options.added_mut().minority_links =
             self.options.downtime_check(self.seed).map(|check| check.links());
-        // If every read is rejected, the `WRITES_ON_READ` check reports `NO_PROGRESS`. Keep the check in that case.
+        // The check for write-free reads reports `NO_PROGRESS` if no read succeeds. In that case, keep the check.
         let has_rejected_reads =
             finding == Finding::NO_PROGRESS && DiskWrites::find(history).is_some();
         case.options.keep_steady_state_check(Some(if has_rejected_reads {
@@ -105,7 +105,7 @@ impl Case {
             .map_or(start, |step| step.at + Duration::from_millis(1))
             .max(start + check.length());
         let steps = self.scenario.steps.iter().cloned().chain(faults).chain(later);
-        // The main phase gets longer. Clamp the old steps to `faults_end`, so that no delay extends into the check.
+        // The new steps extend the main phase. End the old delays at `faults_end`, so they don't affect the new steps.
         let mut case = self.retimed(|time| time.min(faults_end)).with_steps(steps.collect());
         case.scenario.time_limit = Some(end);
         case.scenario.final_time.take_if(|time| *time <= end);
@@ -131,9 +131,8 @@ impl Case {
 
     /// The longest outage that shrinking may produce, or `None` if there is no limit.
     ///
-    /// The limit matters when the failure is that too many requests failed. If the run has a liveness check, every
-    /// outage ends, so a correct server may wait for a node to return. If shrinking made an outage longer, even that
-    /// correct server would fail requests.
+    /// In a run with a liveness check, every outage ends, so a correct server may wait for a node to return. A longer
+    /// outage would make that server's requests fail, and shrinking could mistake this for the original bug.
     pub(super) fn max_outage(&self, failure: FailureKind) -> Option<Duration> {
         let applies = failure == FailureKind::Found(Finding::FAILURES)
             && self.options.added().liveness.is_some();

@@ -13,7 +13,7 @@
 //! ```text
 //! 1 2 3 4 5 6 7 8   the original run
 //! 1 2 3 4           its first half
-//!   2 3 4           no half and no single operation fails, so remove one at a time
+//!   2 3 4           each smaller part passes, so remove one operation at a time
 //!   2   4           both are needed: done
 //! ```
 //!
@@ -80,8 +80,8 @@ const MISSED_TARGETS: FailureKind = FailureKind::Found(Finding::MISSED_TARGETS);
 /// If a node runs in its own process, each switch to that process counts as several messages.
 pub const MAX_MESSAGES: u64 = 10_000_000;
 
-/// Explains why a failing run can't be shrunk. Shrinking turns the run into a scenario, and this run then passes,
-/// because scenarios are judged more leniently.
+/// The error for a run whose only problem is that too few operations succeeded. Such a run can't be shrunk: it passes
+/// once it is turned into a scenario, because scenarios are judged more leniently.
 pub(crate) const TOO_FEW_SUCCESSES: &str = "this run fails only because too few operations succeeded, which can happen \
     to a correct server in a short or faulty run. Try a longer --time-limit, or fewer faults";
 
@@ -110,8 +110,8 @@ impl Shrunk {
         self.failure == MISSED_TARGETS
     }
 
-    /// Returns the options of the smallest run. The arguments describe the original run. To reproduce the smallest run,
-    /// the user shrinks the original run again. The command for that is stored in `reproduced_by`.
+    /// Returns the options of the smallest run, given the `options` and `seed` of the original run. In the result,
+    /// `reproduced_by` is a command that shrinks the original run again.
     ///
     /// Fails if the shrunk scenario cannot be parsed, which would be a bug.
     pub fn options(&self, options: &Options, seed: u64) -> Result<Options, Error> {

@@ -21,7 +21,7 @@ pub struct Search<J> {
     pub judge: J,
     /// Candidates with a longer outage than this are skipped.
     max_outage: Option<Duration>,
-    /// Whether the nodes send many messages even between steps, such as heartbeats. If so, shortening the run pays off.
+    /// Whether idle nodes keep sending messages, such as heartbeats. If so, a shorter run is much cheaper to simulate.
     pub is_time_expensive: bool,
     /// Whether `keep_if_fails_with_some_seed` tries other seeds after the case's own seed.
     pub tries_other_seeds: bool,
@@ -94,13 +94,13 @@ impl<J: Judge> Search<J> {
         }
     }
 
-    /// Runs `case` unless it is already the best, and keeps it if it fails in the same way. Returns true if it is kept.
+    /// Tries `case`. If it reproduces the failure, it becomes the new best case, and this returns true.
     pub(super) fn keep_if_fails(&mut self, case: Case) -> Result<bool, Over> {
         Ok(self.attempt(case, &[])? == Some(self.failure))
     }
 
-    /// Like `keep_if_fails`, but returns how the run failed, even if it wasn't kept. Each of the `planned` delays is
-    /// applied to the message with the same link and send time.
+    /// Like `keep_if_fails`, but returns how the run failed, even if the case wasn't kept. `planned` sets the latencies
+    /// of individual messages. Each entry identifies its message by link and send time.
     pub(super) fn attempt(
         &mut self,
         case: Case,

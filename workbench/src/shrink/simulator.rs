@@ -28,7 +28,7 @@ const STEPS_PER_OPERATION: usize = 10;
 
 pub struct Simulator<'a> {
     program: &'a Program,
-    /// The signature of the original run's panic, if any. A node's failure counts only if it has the same signature.
+    /// The signature of the original run's panic, if any. Crashes with a different signature are ignored.
     pub exception: Option<String>,
     /// What the runs have cost so far, in messages.
     work: u64,

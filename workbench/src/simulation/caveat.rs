@@ -33,7 +33,7 @@ pub enum Caveat {
 const MIN_BLOCKED_TIME: Duration = Duration::from_millis(200);
 
 impl Caveat {
-    /// Returns [`Caveat::Blocked`] if nodes blocked most runs. `slept` says how long each run was blocked.
+    /// Returns [`Caveat::Blocked`] if a node blocked its thread in most runs. `slept` holds each run's blocked time.
     ///
     /// One blocked run among many is not enough, because the whole process may have been suspended for a while.
     pub fn blocked(slept: &[Duration]) -> Option<Caveat> {
@@ -112,7 +112,7 @@ pub fn compare(
     Ok(repeat(&program.inspected(Inspection::Off), options, seed, journal)?.1)
 }
 
-/// Like [`compare`], but doesn't turn [`Inspection`] off. Also returns the recording of the second run.
+/// Like [`compare`], but keeps the program's [`Inspection`] setting. Also returns the recording of the second run.
 pub(crate) fn repeat(
     program: &Program,
     options: &Options,

@@ -50,7 +50,7 @@ impl Stage {
         let advice = format!("In a project of its own: Stage::with_flags(\"{name}\", \"-w …\")");
         let workspace = Workspace::read(root).map_err(|error| format!("{error}. {advice}"))?;
         let listed = workspace.canonical_name(name);
-        // `challenges` omits a challenge that has a mistake, whereas `flags` says what the mistake is.
+        // Call `flags()` only to report a mistake in the challenge. `challenges()` would silently skip that challenge.
         if workspace.challenge_names().contains(&listed.as_str()) {
             workspace
                 .flags(&listed, FlagsFor::Workbench { draws: false })

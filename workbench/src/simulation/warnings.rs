@@ -24,8 +24,8 @@ const STRAY_TASK: &str = "A task from tokio::spawn read the wall clock. The simu
 const SERVICE: &str = "A node called a service, such as lin-kv. Services never crash and are never partitioned, so \
                        relying on one avoids the problem of consensus.";
 
-/// Warns about each unsimulated feature that the nodes used, such as threads or files. Each caveat gets a warning too,
-/// unless one of those features is its likely cause.
+/// Warns if the nodes used something that isn't simulated, such as threads or files. Then adds a warning for each
+/// [`Caveat`] that those warnings don't already explain.
 pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
     let uses = |used| program.has_used(used);
     let differs = caveats.iter().any(|caveat| matches!(caveat, Caveat::OtherRun(_)));

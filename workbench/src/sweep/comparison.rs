@@ -188,8 +188,7 @@ impl Runs<'_> {
         format!("{}, in {}", counted(values, "value"), counted(runs, "run"))
     }
 
-    /// Formats a statistic's median and range, as in `10.27 (6.75 to 13.30)`. Only runs with a verdict count. Returns
-    /// `-` if no run has that statistic.
+    /// Formats a statistic's median and range, as in `10.27 (6.75 to 13.30)`. Ignores runs that have no verdict.
     fn spread(
         &self,
         number: impl Fn(&SeedOutcome) -> Option<f64>,

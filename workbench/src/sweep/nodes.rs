@@ -42,7 +42,6 @@ impl Nodes {
         .max(1)
     }
 
-    /// The pool, if the nodes are real processes.
     pub fn pool(&self) -> Option<&ProcessPool> {
         match self {
             Nodes::Simulated(_) => None,

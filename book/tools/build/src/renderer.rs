@@ -9,8 +9,8 @@ use crate::files::files;
 
 /// Replaces mdBook's HTML renderer.
 ///
-/// mdBook's renderer copies every file in the source folder to the output, and fails on a broken
-/// symlink. Editors create both stray files and broken symlinks while a page is open.
+/// While you edit a chapter, your text editor may put temporary files and broken symlinks into the source folder.
+/// mdBook's renderer would copy the temporary files to the output, and fail on the symlinks.
 pub struct Pages;
 
 impl Renderer for Pages {

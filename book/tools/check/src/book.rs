@@ -63,8 +63,8 @@ impl Book {
         Ok(names)
     }
 
-    /// Checks that the book's copy of an output, picture or recorded run is up to date. `made` is the new version that
-    /// a test has just produced. Returns an error if a block for `name` is outdated, or if no page shows `name`.
+    /// Checks that an output, picture or recorded run in the book is up to date. A test passes the current version as
+    /// `made`. Returns an error if the book's copy is outdated, or if no page shows `name`.
     pub fn keep(&self, name: &str, made: &str) -> Result<(), String> {
         let mut problems = Vec::new();
         let (mut is_shown, mut asset) = (false, None);

@@ -18,7 +18,7 @@ pub struct Mark {
     pub kind: String,
     /// The remaining words of the first line.
     pub words: Vec<String>,
-    /// The comment's other lines, trimmed, with their line numbers. Each labels a line of code, as in `① node.rpc`.
+    /// Labels for lines of code, such as `① node.rpc`. These are the comment's other lines, with their line numbers.
     pub callouts: Vec<(usize, String)>,
     /// The generated text below the comment. It ends at the first empty line that isn't inside a code block.
     pub block: String,
@@ -119,7 +119,6 @@ fn end_of_code(lines: &[&str], first: usize) -> Result<Option<usize>, Fault> {
     }
 }
 
-/// The code fence at the start of a line, if there is one.
 fn fence(line: &str) -> Option<&str> {
     let line = line.trim_start();
     let language = line.trim_start_matches(['`', '~']);

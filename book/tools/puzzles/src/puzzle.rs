@@ -6,7 +6,8 @@ use workbench::lab::{Experiment, LabStep};
 use world::error::Error;
 use world::plan::scenario::ScenarioFile;
 
-/// A puzzle: the player must make a buggy server violate a guarantee. In text fields, the only markup is `code`.
+/// A puzzle: the player must make a buggy server violate a guarantee.
+/// Text fields can use backticks to mark code. They support no other markup.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Puzzle {

@@ -61,8 +61,7 @@ impl FromStr for Make {
 }
 
 impl Make {
-    /// Sets the flags that a stage adds in its `Cargo.toml`. They are appended to the flags of the stage's challenge.
-    /// They are ignored if the command chooses a challenge with `CHALLENGE=`.
+    /// Sets the extra flags from the stage's `Cargo.toml`. They have no effect if the command has `CHALLENGE=`.
     pub fn with_own_flags(self, own_flags: &str) -> Make {
         Make { own_flags: own_flags.to_owned(), ..self }
     }

@@ -16,7 +16,7 @@ impl Page {
         self.evaluate(include_str!("checks/contrast.js")).await
     }
 
-    /// Presses Tab repeatedly. Reports if the focus jumps backwards, lands on a hidden element, or has no indicator.
+    /// Presses Tab repeatedly to check that the focus moves forwards, avoids hidden elements, and is visibly marked.
     pub async fn focus_problems(&self) -> Result<Vec<String>> {
         self.run(include_str!("checks/focus.js")).await?;
         for _ in 0..STOPS {

@@ -214,8 +214,8 @@ fn monotonic_time(system: &dyn System) -> std::time::Duration {
     system.monotonic_time()
 }
 
-/// By default, mimalloc reads the clock to decide when to free memory. Every read advances the simulated clock a
-/// little, so a node's time would depend on the state of the heap.
+/// By default, mimalloc reads the clock to decide when to free memory. We turn that off, because every read advances
+/// the simulated clock a little. Otherwise, a node's time would depend on the state of the heap.
 ///
 /// Called when the simulated clock is first read. Tokio reads it while building a runtime, before any node runs.
 #[cfg(feature = "mimalloc")]

@@ -1,4 +1,4 @@
-//! Reads make's variables. A variable that is typed on the command line takes precedence over the environment.
+//! Reads make's variables. A variable on the command line takes precedence over the environment.
 
 use crate::error::{MakeError, reject};
 use crate::goal::Variable::{
@@ -15,7 +15,7 @@ pub struct MakeArgs<'a> {
     pub goals: Vec<&'a str>,
     /// The names of the variables that were set on the command line.
     pub names: Vec<&'a str>,
-    /// Looks up an environment variable. Make also puts the command line's variables into the environment.
+    /// Looks up an environment variable. This includes variables set on the command line, because `make` exports them.
     pub environment: &'a dyn Fn(&str) -> Option<String>,
 }
 

@@ -23,9 +23,9 @@ pub fn simulation_of(stage: &str) -> String {
     format!("{SIMULATION_PREFIX}{stage}")
 }
 
-/// Flags for rustc that turn off debug assertions in the cargo example that simulates a stage. The example has almost
-/// no code of its own, so its assertions would only check code from `std`. We can't use a cargo profile, because a
-/// profile applies to the whole package, and the stage's own code must keep its assertions.
+/// Flags for rustc that turn off debug assertions in a stage's simulation example. The example has almost no code of
+/// its own, so it doesn't need them. We use flags because a cargo profile would apply to the whole package, and the
+/// stage's own code must keep its assertions.
 const WITHOUT_ASSERTIONS: [&str; 2] = ["-Cdebug-assertions=off", "-Coverflow-checks=on"];
 
 /// How much a simulation executable is optimised.
@@ -126,7 +126,6 @@ fn output_folder(mut command: Command, packages: &str) -> Result<PathBuf, MakeEr
     Ok(folder.strip_prefix(here).unwrap_or(folder).to_owned())
 }
 
-/// The path of the last executable in cargo's JSON messages.
 fn last_program(messages: &str) -> Option<&Path> {
     let (_, rest) = messages.rsplit_once(r#""executable":""#)?;
     rest.split('"').next().map(Path::new)
@@ -152,7 +151,6 @@ pub fn last_built() -> Option<PathBuf> {
     programs.into_iter().filter(|path| path.is_file()).max_by_key(|path| modified(path))
 }
 
-/// A file's modification time, or `None` if the file is missing.
 pub(crate) fn modified(path: &Path) -> Option<impl Ord + use<>> {
     path.metadata().ok()?.modified().ok()
 }

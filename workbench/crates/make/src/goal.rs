@@ -127,8 +127,8 @@ impl Goal {
 }
 
 impl Variable {
-    /// The name of this variable in the environment. The names `STAGE` and `CHALLENGE` work only on the command line,
-    /// because other programs may set them in the environment.
+    /// The name of this variable in the environment. Other programs may set `STAGE` or `CHALLENGE` for their own use,
+    /// so we read `MODULE` and `WORKLOAD` instead.
     pub(crate) fn environment_name(self) -> &'static str {
         if self == Variable::Challenge { "WORKLOAD" } else { self.name() }
     }

@@ -105,14 +105,14 @@ impl Invocation {
         }
     }
 
-    /// Whether each seed also randomises the challenge's flags. Without `DRAW=`, [`Goal::implies_draw`] decides.
+    /// Whether the challenge's flags are randomised for each seed. If `DRAW=` is unset, [`Goal::implies_draw`] decides.
     pub fn draws(&self) -> bool {
         let implied =
             self.goal.implies_draw(self.get(Seed).is_some(), self.get(Scenario).is_some());
         self.get(Draw).map_or(implied, |answer| answer == "yes")
     }
 
-    /// The command for a single run with the same settings. Add `SEED=` to reproduce, say, one run of a sweep.
+    /// The command for a single run with the same settings. To reproduce one run of a sweep, add `SEED=` to the result.
     pub fn single_run(&self) -> Invocation {
         let has_processes = self.goal == Goal::Run || self.get(Bin).is_some();
         let goal = if has_processes { Goal::Run } else { Goal::Simulate };

@@ -37,7 +37,8 @@ pub fn write_text(
     out.flush()
 }
 
-/// Writes a set in the format of [`value`](crate::record::jepsen::value). A set can be huge, so this streams it.
+/// Writes a set as `[1 2 3]`, like [`jepsen::value`](crate::record::jepsen::value). A set can be huge, so this function
+/// writes one element at a time.
 fn write_elements(elements: &ValueSet, out: &mut impl Write) -> io::Result<()> {
     let mut separator = "[";
     let mut element = |element: &dyn Display| {

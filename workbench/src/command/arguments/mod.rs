@@ -40,7 +40,7 @@ pub(super) fn parse_from<C: Parser>(words: Vec<OsString>) -> Result<C, ExitCode>
     check_words(command, typed.arguments).map_err(|error| usage_error(&error))?;
     redirect(&program, &typed).map_err(|error| usage_error(&error))?;
     let note = note_on_node_arguments(command, typed.arguments);
-    // `compare` adds a scenario's flags itself, because they can't come before its two programs.
+    // The first arguments of `compare` must be its two programs, so that command adds a scenario's flags itself.
     let is_compare = command.get_name() == "compare";
     let words = challenge_flag::expand(&typed, words)
         .and_then(|words| if is_compare { Ok(words) } else { arguments(words.into_iter()) })
@@ -82,7 +82,7 @@ pub fn arguments(words: impl Iterator<Item = OsString>) -> Result<Vec<OsString>,
     Ok(words)
 }
 
-/// The flags in the `--scenario` file that `words` name. Empty if they name no file.
+/// Reads the flags from the `--scenario` file. Returns an empty list if `words` has no `--scenario`.
 pub(super) fn scenario_flags(words: &[String]) -> Result<Vec<String>, Error> {
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let Some(path) = values(&words, &["--scenario"]).pop().map(Path::new) else {

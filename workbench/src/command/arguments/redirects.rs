@@ -66,8 +66,7 @@ pub(super) fn with_tip_for_node(mut error: Error, typed: &Typed) -> Error {
     {
         return error;
     }
-    // Clap's suggestions can be far off, such as `--scenario` for `--version`. Keep a suggestion only if it contains
-    // the typed name or has the same first letter, which a typo rarely changes.
+    // Drop far-fetched suggestions, such as `--scenario` for `--version`. A typo rarely changes the first letter.
     let name = words[0].trim_start_matches('-').split('=').next().unwrap_or_default();
     if let Some(ContextValue::String(similar)) = error.get(ContextKind::SuggestedArg)
         && similar.chars().nth(2) != name.chars().next()
@@ -142,7 +141,7 @@ fn number_of_runs(command: &Command, typed: &Typed) -> Option<String> {
 fn challenge_as_workload(typed: &Typed) -> Option<String> {
     let value = typed.value(WORKLOAD).filter(|value| !is_workload(value))?;
     let catalogue = Catalogue::open().ok()?;
-    // A challenge can use a custom workload that isn't built into this program. If `value` is one, let clap report it.
+    // `value` may be a custom workload that this program doesn't include. In that case, let clap report the error.
     if catalogue.challenges().ok()?.iter().any(|challenge| challenge.workload() == value) {
         return None;
     }

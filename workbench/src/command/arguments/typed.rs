@@ -29,7 +29,7 @@ impl<'a> Typed<'a> {
         own(self.arguments)
     }
 
-    /// Whether a flag such as `--seed` was typed.
+    /// Whether the command line contains `flag`, for example `--seed`.
     pub fn has(&self, flag: &str) -> bool {
         has(self.arguments, flag)
     }

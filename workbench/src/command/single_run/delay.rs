@@ -1,5 +1,5 @@
-//! With real processes, a busy machine can delay the workbench itself and distort a run's results. This module then
-//! adjusts the verdict, using the rules in `process_pool::spoiled`.
+//! Adjusts a run's verdict if a busy machine delayed the workbench. With real processes, such a delay can distort the
+//! results. The rules are in `process_pool::spoiled`.
 
 use runner::cluster::watchdog::Delay;
 use world::checker::Verdict;
@@ -9,7 +9,7 @@ use crate::output::run_info::RunOutcome;
 use crate::process_pool::spoiled::{describe, may_explain, withdrawn_verdict};
 use crate::run::FinishedRun;
 
-/// Adds a caveat (a warning that is shown with the verdict) to the run if `delay` may have affected its results.
+/// Adds a warning to the run's verdict if the delay may have affected the results.
 ///
 /// If the run is invalid and the delay could be the only cause, removes the verdict and returns an error instead.
 pub fn account_for(delay: Delay, run: &mut FinishedRun) -> Result<(), Error> {

@@ -208,7 +208,7 @@ fn write_and_judge(
     // A run that ended early gets no verdict, but its record is still stored.
     if let Err(error) = outcome {
         run.write_record_with(PlanSource::of(options), store)?;
-        // Write `story.txt` (the report's list of events) now, because it needs data that is only in memory.
+        // The report's list of events needs data that is only in memory, so write that list to `story.txt` now.
         // `print_what_is_left` then renders the report from the stored files.
         store_story(&run, store)?;
         print_what_is_left(store, &error, options, console);

@@ -36,10 +36,10 @@ pub struct ShrinkArguments {
 const SEEDS: u64 = 1_000;
 
 impl ShrinkArguments {
-    /// Shrinks the run, and prints the smallest run's scenario and its story (a step-by-step account of the failure).
+    /// Shrinks a failing run. Prints the smallest run's scenario, and a step-by-step story of what went wrong.
     /// Returns the smallest run's options.
     ///
-    /// Fails if there is no failure to shrink. Without `--seed`, the first 1,000 seeds are searched for one.
+    /// Without `--seed`, searches the first 1,000 seeds for a failing run. Returns an error if no run fails.
     ///
     /// Ctrl-C ends shrinking early, with the smallest run so far. Printing the story requires simulating that run
     /// again. If that would be slow, this method only stores the scenario, and fails with `Error::Interrupted`.

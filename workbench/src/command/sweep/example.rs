@@ -83,13 +83,12 @@ impl<'a> SweepExample<'a> {
         self.failure.as_ref().filter(|_| is_shrunk).map(|failure| failure.seed)
     }
 
-    /// The progress of shrinking, if it is still running.
     pub fn progress(&self) -> Option<String> {
         self.shrinking.as_ref().map(Shrinking::progress)
     }
 
-    /// If `outcome` is the most severe failure so far, makes it the example, prints it and starts to shrink it. `run`
-    /// is the run that produced `outcome`, and is only given for real processes.
+    /// If `outcome` is the most severe failure so far, makes it the example, prints it and starts to shrink it.
+    /// If the nodes are real processes, the caller also passes the run that produced `outcome`.
     pub fn offer(
         &mut self,
         outcome: &SeedOutcome,

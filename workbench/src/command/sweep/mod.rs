@@ -82,8 +82,8 @@ impl SweepArguments {
     }
 }
 
-/// Judges `count` seeds, stores the sweep and prints its summary. Returns the exit status of the worst run. `node` is
-/// the node's program, if the nodes are real processes.
+/// Runs and checks a range of seeds, stores the results and prints a summary. Returns the exit status of
+/// the worst run. If the nodes are real processes, `node` is the command that starts one.
 ///
 /// Early results go to stderr, because their order depends on timing. Stdout gets the summary, in a fixed order.
 pub(super) fn sweep(

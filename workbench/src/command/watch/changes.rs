@@ -23,7 +23,7 @@ use crate::challenge::challenges_file;
 /// in several steps, and a formatter may then write it again.
 const INTERVAL: Duration = Duration::from_millis(50);
 
-/// After a poll, wait at least this many times as long as the poll took. This limits the load on a slow drive.
+/// Limits the load on a slow drive. For example, if a poll takes 100 ms, we wait 2 s before the next poll.
 const IDLE_FACTOR: u32 = 20;
 
 /// The workspace's configuration files. `Cargo.lock` is omitted, because a build writes it.
@@ -132,7 +132,7 @@ impl FileChanges {
         found
     }
 
-    /// Starts to watch the files that the last build read. Adding a file to the list doesn't count as a change.
+    /// Starts to watch the files that the last build read. Discovering such a file isn't reported as a change.
     fn follow_dep_info(&mut self) {
         let Some(dep_info) = &self.dep_info else { return };
         let stamp = stamp_of(dep_info);

@@ -13,7 +13,6 @@ use crate::command::subprocess::stage_program::stage_crate;
 use crate::options::Options;
 use crate::options::words::without_flags;
 
-/// Tracks which challenge a watched stage or program is working on.
 #[derive(Debug)]
 pub struct Curriculum {
     /// The name of the stage, or `None` for a program.
@@ -39,7 +38,7 @@ pub struct RoundSetup {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NextChallenge {
     pub name: String,
-    /// The command that starts this challenge. `None` if no new server is needed, because the workload is the same.
+    /// The command that starts this challenge. `None` if the workload doesn't change, so the user keeps their server.
     pub command: Option<String>,
 }
 
@@ -73,7 +72,8 @@ impl Curriculum {
         let is_same = |listed: &&Challenge| {
             listed.flags == current.flags && current.began_as.as_ref() == Some(&listed.name)
         };
-        // A program is judged by the workload in the challenge's stage, so another name could select another checker.
+        // A program has no `workload.rs`, so a custom workload comes from the stage that the challenge is named after.
+        // In that case, keep the challenge's name, because another name could select a different checker.
         let is_custom = self.stage.is_none() && stage_crate(name).has_workload(Path::new(""));
         let lasting = listed.filter(is_same).filter(|_| !is_custom).unwrap_or(current);
         flags.extend(self.flags.iter().map(|word| self.with_challenge(word, &lasting.name)));

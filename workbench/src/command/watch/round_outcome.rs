@@ -10,8 +10,8 @@ use world::text::counted;
 pub struct RoundOutcome {
     pub kind: RoundKind,
     pub headline: String,
-    /// The compiler's output, followed by a description of the smallest failing run. If no run failed, statistics on
-    /// messages and latency replace that description. The text may contain colour codes.
+    /// The details, such as compiler output, a description of the smallest failing run, or statistics on messages and
+    /// latency. The text may contain colour codes.
     pub text: String,
     /// The HTML report of the run to show, if there is one.
     pub report: Option<Vec<u8>>,

@@ -10,7 +10,7 @@ use world::compact::SortCompact;
 
 use crate::options::Options;
 
-/// The flags that the user typed, in order, such as `["--rate", "2"]`. They are hidden from `--help`.
+/// The flags that the user passed, in order, such as `["--rate", "2"]`. `watch --help` doesn't list these flags.
 #[derive(Debug, Default)]
 pub struct RunFlags(pub Vec<String>);
 

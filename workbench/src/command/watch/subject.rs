@@ -18,8 +18,8 @@ use crate::options::words::without_flags;
 /// The crate that every stage depends on.
 const COMMON: &str = "common";
 
-/// The latest runs of each watched stage go into a subfolder here, named after the stage. This folder can't be inside
-/// `store/`, because Maelstrom's start page fails if a run folder there isn't named with a timestamp.
+/// Holds the latest runs of each watched stage, as in `target/watch/echo`. They can't go into `store/`, because
+/// Maelstrom's start page breaks unless every run's folder in `store/` is named with a timestamp.
 pub(super) const STORE: &str = "target/watch";
 
 #[derive(Debug)]
@@ -45,7 +45,7 @@ impl WatchSubject {
         }
     }
 
-    /// The command that runs the subcommand `name` (`outcomes`, `shrink` or `test`) with these flags.
+    /// Builds the command line for a subcommand. `name` is `outcomes`, `shrink` or `test`.
     pub fn command(&self, name: &str, flags: &[String]) -> Command {
         match self {
             WatchSubject::Stage(program) => program.command(name, flags),
@@ -53,7 +53,6 @@ impl WatchSubject {
         }
     }
 
-    /// The command that reproduces the run with `flags` and `seed`.
     pub fn reproduce(&self, flags: &[String], seed: u64) -> String {
         match parse(flags).filter(|options| options.reproduce_with.is_some()) {
             Some(options) => options.reproduce(seed),

@@ -39,8 +39,8 @@ impl FromArgMatches for WatchedPaths {
             let Some(first) = words.next() else { continue };
             // The first word is always a path to watch. A later word is an argument of the program in two cases:
             // - No such file or folder exists.
-            // - The word is an absolute path and the first word isn't, as in `--watch lib /home/me/node.py`. This
-            //   suggests an argument, because nodes run in a different folder and so need absolute paths.
+            // - The word is an absolute path and the first word is relative, as in `--watch lib /home/me/node.py`.
+            //   Nodes run in a different folder, so an absolute path is probably meant for the program.
             let is_watched =
                 |word: &&PathBuf| word.exists() && (word.is_relative() || first.is_absolute());
             let (paths, arguments): (Vec<_>, Vec<_>) = words.partition(is_watched);

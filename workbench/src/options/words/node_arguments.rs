@@ -66,9 +66,8 @@ pub(crate) fn note_on_node_arguments(command: &Command, words: &[&str]) -> Optio
 /// Finds the first flag that `command` doesn't have, which may be meant for the node. Returns that flag and the
 /// following words, up to the next known flag.
 pub(crate) fn flags_for_node<'a>(command: &Command, words: &'a [&'a str]) -> Option<&'a [&'a str]> {
-    // A short flag can have its value attached: `-wecho` means `-w echo`. Such a word is for the workbench only if the
-    // value is valid, so `-workers` is for the node. `-n` accepts any value, so we can't tell whether `-name` means
-    // `-n ame`. We assume that it is for the node.
+    // `-wecho` means `-w echo`, but `-workers` is for the node, because `orkers` isn't a valid workload.
+    // `-name` could mean `-n ame`, because `-n` accepts any value. We assume that `-name` is for the node.
     let is_own = |word: &str| match flag_in(command, word) {
         Some((flag, Some(value))) if !word.starts_with("--") => {
             flag.get_value_delimiter().is_none() && accepts(flag, value)

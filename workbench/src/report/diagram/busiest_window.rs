@@ -78,7 +78,7 @@ pub(crate) fn window_of(
 
 /// Chooses a window that shows the messages that carry one broadcast value. `messages` must not be empty.
 ///
-/// The violation starts at `turning_point`, and the last relevant event happens at `last`.
+/// `turning_point` is when the violation starts. `last` is the time of the latest event worth showing, such as a kill.
 fn value_window(messages: &[DiagramMessage], turning_point: Time, last: Time) -> Window {
     let before = messages.partition_point(|message| message.sent < turning_point);
     let skipped =
@@ -126,7 +126,7 @@ fn with_causes(
     (Window { from, to: last + margin(from, last) }, subject)
 }
 
-/// Looks up the first missing value in `explanation`. Returns the time of the earliest kill that may have erased it.
+/// The time of the earliest kill that may have erased a missing value. Only the first missing value is considered.
 fn fatal_kill(explanation: &Explanation) -> Option<Time> {
     let missing = *explanation.of::<MissingValue>().first()?;
     missing.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from)).min()

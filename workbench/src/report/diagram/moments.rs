@@ -25,9 +25,8 @@ const EDGE: f64 = 15.0;
 const EDGE_NARROW: f64 = 9.0;
 /// The minimum width of the whole axis.
 const WHOLE: f64 = 860.0;
-/// The most width that is reserved for all gaps together.
+/// Some width is reserved for the gaps around moments: `LEAST_EACH` per gap, up to a total of `LEAST`.
 const LEAST: f64 = 300.0;
-/// The width reserved for each gap before or after a moment.
 const LEAST_EACH: f64 = 80.0;
 
 pub struct Moments {
@@ -244,7 +243,8 @@ fn cause(message: &DiagramMessage, arrived: &[(usize, &DiagramMessage)]) -> Opti
     arrived.iter().filter(|(_, other)| may_be(other)).map(|&(step, _)| step).min()
 }
 
-/// Counts the slots in use, per step and link (sender and receiver). The ends of undelivered messages have no link.
+/// The number of slots in use for each step and link. A link is a sender and a receiver.
+/// For the end of an undelivered message, the link is `None`.
 #[derive(Default)]
 struct Slots(BTreeMap<(usize, Option<(Endpoint, Endpoint)>), usize>);
 
@@ -255,8 +255,8 @@ impl Slots {
         *taken - 1
     }
 
-    /// Takes a slot for the start of a message. A node's client messages come before its other messages.
-    /// A client message starts and ends on the same lifeline, so it has `from == to`.
+    /// Takes a slot for the start of a message. Messages to or from a client get a node's first slots.
+    /// Such a message has `from == to`, because it is drawn on the node's lifeline.
     fn begin(&mut self, step: usize, from: Endpoint, to: Endpoint) -> usize {
         let still = self.0.get(&(step, Some((from, from)))).copied().unwrap_or_default();
         let behind = if from == to { 0 } else { still };

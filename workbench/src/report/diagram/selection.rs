@@ -89,7 +89,7 @@ impl<'a> Selection<'a> {
             let next = messages[MAX_MESSAGES].message.sent;
             // Don't split a group of messages that were sent at the same instant, unless too few would remain.
             let whole = messages.partition_point(|message| message.sent < next);
-            // The picture can't end at `next` if that message was already in flight when the window started.
+            // `next` is when the first omitted message was sent. It may be before the window starts.
             let is_whole = whole >= MAX_MESSAGES / 2 && next > window.from;
             messages.truncate(if is_whole { whole } else { MAX_MESSAGES });
             let last = messages.iter().filter_map(|message| message.fate.time()).max();

@@ -70,7 +70,7 @@ pub struct MessageWindow {
     pub subject: Option<Subject>,
     /// The recorded state of simulated nodes: their disks, their logs, and the state that their servers expose.
     pub(crate) states: Vec<NodeTrack>,
-    /// The run's conflict, if any: nodes logged two different values for one key, such as two leaders for one term.
+    /// Two claims by nodes that contradict each other, if any. For example, two nodes claim to lead the same term.
     pub(super) conflict: Option<Conflict>,
     /// The result of the custom workload's checker. `None` for a built-in workload.
     judgement: Option<Judgement>,
@@ -144,7 +144,6 @@ impl MessageWindow {
         }
     }
 
-    /// The run's workload, whether it is built in or custom.
     pub(crate) fn workload(&self) -> &dyn Workload {
         workload_of(self.judgement.as_ref(), &self.info.workload)
     }
@@ -264,7 +263,8 @@ impl MessageWindow {
         Window { from, to: self.left_out_from.map_or(to, |sent| sent.min(to)) }
     }
 
-    /// Copies a shorter window for a diagram, omitting node state. Returns `None` if messages could be missing from it.
+    /// Copies a part of this window for a diagram. The copy has no node state.
+    /// Returns `None` if some messages of that part could be missing.
     pub(super) fn part(&self, window: Window) -> Option<MessageWindow> {
         let is_inside = self.window.from <= window.from && window.to <= self.window.to;
         if !is_inside || self.left_out_from.is_some_and(|sent| sent <= window.to) {

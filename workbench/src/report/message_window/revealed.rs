@@ -119,7 +119,6 @@ impl Revealed {
     }
 }
 
-/// A service's initial contents, before it has received any request.
 fn initial(service: Service) -> Track {
     let mut track = Track::default();
     if service != Service::LinTso {

@@ -15,9 +15,7 @@ pub struct Histogram {
     pub words: &'static str,
     /// The minimum bin width.
     pub resolution: f64,
-    /// The values of the valid runs.
     pub valid: Vec<f64>,
-    /// The values of the failing runs.
     pub failing: Vec<f64>,
     /// A note about the runs that don't have this statistic. Empty if all runs have it.
     pub missing: String,

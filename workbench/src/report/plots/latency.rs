@@ -108,8 +108,8 @@ pub fn height(millis: f64) -> f64 {
     libm::log10(millis.max(SHORTEST) / SHORTEST)
 }
 
-/// The ticks of the latency axis, one at each power of ten. `highest` is the [`height`] of the largest latency. The top
-/// tick is the first tick above `highest`, but is at least 1 ms and at most 100 s.
+/// The ticks of the latency axis, one at each power of ten. `highest` is the [`height`] of the largest latency.
+/// For example, if that latency is 30 ms, the axis ends at 100 ms. The axis always ends between 1 ms and 100 s.
 pub fn axis(highest: f64) -> Vec<Tick> {
     let labels = ["≤ 0.01 ms", "0.1 ms", "1 ms", "10 ms", "100 ms", "1 s", "10 s", "100 s"];
     let count = (highest.floor() as usize + 2).clamp(3, labels.len());

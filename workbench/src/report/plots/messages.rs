@@ -15,7 +15,6 @@ const SENT: Mark = Mark { shape: MarkShape::Ring, colour: colour::BLUE };
 const DELIVERED: Mark = Mark { shape: MarkShape::Dot, colour: colour::GREEN };
 const DROPPED: Mark = Mark { shape: MarkShape::Cross, colour: colour::VERMILION };
 
-/// Plots messages per second over time.
 pub fn plot(info: &RunInfo, traffic: &Traffic) -> io::Result<Plot> {
     let Traffic { stretch, sent, delivered, dropped, set_up, under_way, .. } = traffic;
     let mut content = vec![];

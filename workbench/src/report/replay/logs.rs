@@ -13,7 +13,7 @@ use crate::report::message_window::{Message, MessageWindow};
 
 const MAX_CONTENT_CHARS: usize = 12;
 
-/// The entries that clients saw, by log name. If a node shows an entry repeatedly, only its first reply is recorded.
+/// The entries that clients saw, by log name. If a node returns the same entry again, the repeat is omitted.
 pub(super) type TraceLogs = BTreeMap<String, Vec<Shown>>;
 
 /// A log entry that a reply showed, as `(message, node, offset, content)`:

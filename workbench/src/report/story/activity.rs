@@ -64,7 +64,7 @@ pub fn disk_lines(
         // Merge repeated writes into one line, unless the value is truncated. Two truncated values can look equal even
         // though the full values differ.
         let unique = (!is_write(entry) || is_truncated(entry)).then_some(index);
-        // A truncated write also separates the node's earlier writes from its later writes.
+        // Don't merge two writes if the node wrote a truncated value between them.
         let last_truncated = truncated.range(..(entry.node, index)).next_back().copied();
         let stream = (entry.node, entry.incarnation, unique, last_truncated);
         (stream, position(entry).0, format!("{:?}", entry.kind))

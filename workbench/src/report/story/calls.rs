@@ -1,7 +1,7 @@
-//! Shortens the story (the list of events) of a transaction anomaly, by omitting some calls to key-value services.
+//! Shortens the list of events that explains a transaction anomaly, by omitting some calls to key-value services.
 //!
 //! A transaction that locks its keys in a service makes dozens of calls, and most of them only read or wait. Successful
-//! writes decide the outcome, so they are omitted last. For an anomaly on key 7, these writes would be shown:
+//! writes decide the outcome, so we keep them if they concern the anomaly. For an anomaly on key 7, we would show:
 //!
 //! ```text
 //! cas key:7 to:{lock:3}            transaction 3 locks key 7
@@ -53,8 +53,8 @@ impl<'a> CallFilter<'a> {
     /// A filter for the calls among `messages`. `txn_keys` are the keys that the violation's transactions use, such as
     /// `7`. In the service, nodes may store their data under different keys, such as `txn-3`.
     ///
-    /// A service key is relevant if its name or its value mentions one of `txn_keys`. If the value of a relevant key
-    /// refers to a second key, the second key is relevant too.
+    /// The filter keeps a service key if its name or its value mentions one of `txn_keys`. It also keeps the keys that
+    /// the values of those keys refer to. For example, if key `7` holds `{lock:3}`, the filter keeps `txn-3`.
     pub fn new(detail: CallDetail, messages: &[&'a Message], txn_keys: &[String]) -> Self {
         let calls = || messages.iter().filter_map(|&call| Some((key(call)?, call)));
         let holds_txn_key = |(key, call): &(&str, &Message)| {

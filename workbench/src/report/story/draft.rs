@@ -41,11 +41,11 @@ const MAX_LINES: usize = 40;
 /// higher than `MAX_LINES`, because a single leader election takes several events.
 const MAX_FOLDED_LINES: usize = 60;
 
-/// A *symptom* is an event that reveals the violation. An abridged story keeps the last few messages before each of the
-/// last few symptoms. This constant sets both numbers.
+/// How many messages an abridged story keeps before a *symptom*, which is an event that reveals the violation.
+/// The same limit applies to the number of symptoms whose messages are kept.
 const ESSENTIAL_MESSAGES: usize = 3;
 
-/// The text for a crash or a fault is cut off at this length. A partition of very many nodes can have a longer text.
+/// Descriptions of crashes and faults are truncated to this length, because a partition can list very many nodes.
 const MAX_FAULT_CHARS: usize = 300;
 
 struct Source<'a> {
@@ -115,8 +115,7 @@ impl<'a> Source<'a> {
         messages.retain(|message| message.is_between_servers());
         messages.sort_compact_by_key(|message| (message.sent, message.id));
         let results = (info.outcome == RunOutcome::Invalid).then(|| failing_results(info, history));
-        // Pass an empty journal (the record of all messages). Only the failing operations are needed here, and the
-        // history is enough to identify them.
+        // The history is enough to identify the failing operations, so pass an empty message journal.
         let explanation = results
             .as_ref()
             .and_then(|results| results.explain(&info.nodes, history, io::empty()).ok());
@@ -251,8 +250,8 @@ impl<'a> Source<'a> {
         rules: &FoldRules,
     ) -> (Vec<Line>, Option<String>) {
         let (all, nodes) = (&self.messages, &self.message_window.info.nodes);
-        // Highlight the messages that led to each symptom. A run with few messages is listed in full up to its final
-        // phase. In such a run, highlight only the messages that led to a claim or a crash.
+        // Highlight the messages that led to each symptom. If the story has room to list every message of the main
+        // phase, do this only for claims and crashes.
         let is_listed = messages::listed_until(all, self.history).is_some();
         let mut symptoms = if self.is_about_value { vec![] } else { self.symptoms.clone() };
         symptoms.retain(|symptom| !is_listed || symptom.invoked.is_none());

@@ -28,8 +28,7 @@ pub enum Folding {
 pub struct Repeats {
     pub count: usize,
     until: Time,
-    /// What has changed since the first event, such as `round:8`. This is taken from the latest repeat that differs.
-    /// `None` if all repeats are identical to the first event.
+    /// The most recent difference from the first event, such as `round:8`. `None` if no repeat differs.
     difference: Option<String>,
 }
 
@@ -86,7 +85,7 @@ impl FoldRules {
             blank_counters(described.iter().map(|(stream, ..)| stream), &mut essences);
         }
         let mut folded: Vec<(T, Repeats)> = vec![];
-        // The latest fold of each stream. The stream's next event joins that fold if their keys are equal.
+        // The latest fold of each stream. A new event is compared only with this fold.
         let mut latest = BTreeMap::<&K, (usize, &str, _)>::new();
         for ((event, (stream, time, text)), essence) in
             events.into_iter().zip(&described).zip(essences)

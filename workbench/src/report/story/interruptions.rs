@@ -11,8 +11,8 @@ use crate::report::violation::{FirstViolation, Symptom};
 
 /// How the outages of a run relate to its violation.
 pub(crate) struct Interruptions<'a> {
-    /// The outages that interrupted the violation's operations. Only the first outage of each operation is included.
-    /// Operations with an unknown outcome have their outages listed first.
+    /// For each operation in the violation, the first outage that interrupted it, if any.
+    /// The list starts with the outages that hit an operation whose outcome is unknown.
     pub outages: Vec<&'a Outage>,
     symptoms: Vec<Symptom>,
     info: &'a RunInfo,
@@ -48,9 +48,8 @@ impl<'a> Interruptions<'a> {
     /// The kills that may explain the violation, since a killed node keeps only what is on its disk. In the result,
     /// `(2, 0)` means the first kill of node 2.
     ///
-    /// Prefers kills that interrupted the violation's operations. If there are none, picks each node's last kill before
-    /// the violation. If a node was killed only later, picks its first kill. If any node involved in the violation was
-    /// killed, the other nodes are omitted.
+    /// The best candidates are kills that interrupted the violation's operations. Next come kills of the nodes involved
+    /// in the violation, and then kills of other nodes. Only the best group is returned, with one kill per node.
     pub fn relevant_kills(&self) -> Vec<(usize, usize)> {
         let nodes = 0..self.info.nodes.count();
         let interrupting = nodes.clone().filter_map(|node| {

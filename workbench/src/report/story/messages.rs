@@ -30,8 +30,8 @@ const MAX_JSON_CHARS: usize = 40;
 /// A body is cut off after this many characters. Only a body with very many fields is that long.
 const MAX_BODY_CHARS: usize = 2_500;
 
-/// The time until which the story lists every message. This is the end of the run if the story has room for all the
-/// messages, and otherwise the start of the final phase. Returns `None` if even that would exceed [`MAX_MESSAGES`].
+/// Chooses a cutoff time. The story lists every message that was sent before the cutoff. If possible, the cutoff is the
+/// end of the run. The fallback is the start of the final phase. Returns `None` if both would list too many messages.
 pub fn listed_until(messages: &[&Message], history: &History) -> Option<Time> {
     let final_phase = history.pairs().find(|(_, invoked, _)| invoked.is_final);
     let final_phase = final_phase.map_or(Time::MAX, |(_, invoked, _)| invoked.time);

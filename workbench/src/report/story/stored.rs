@@ -1,5 +1,5 @@
-//! Writes `story.txt`, a short list of events, for a small run that is invalid or ends in a crash. The story can't be
-//! rebuilt later, because it needs the record of the nodes' activity, and that record isn't stored.
+//! Writes `story.txt`, a short list of events, for a small run that is invalid or ends in a crash. We save the story
+//! because we can't rebuild it later: it is based on the nodes' activity, which is kept only in memory.
 
 use std::io::Write;
 

@@ -176,7 +176,7 @@ impl<'a> Candidates<'a> {
     /// Applies the edits to the best case, one on top of another. Edits A, B and C give three cases: A+B+C, A+B and A.
     fn combined(&self, edits: &[Edit]) -> Vec<Case> {
         let mut edits = edits.to_vec();
-        // Applying an edit may shift the candidates that have higher indexes, so apply the highest indexes first.
+        // Start with the highest index, because applying an edit can make higher indexes point to the wrong candidate.
         edits.sort_compact_by_key(|edit| Reverse(edit.index));
         let mut cases: Vec<Case> = vec![];
         for Edit { pass, index } in edits {
@@ -195,8 +195,8 @@ impl<'a> Candidates<'a> {
         interleave(clues.map(|clue| (2, guesses::from_clue(&pinned, &clue, faults))).collect())
     }
 
-    /// Keeps the cases that could show the same bug. A case that adds latency is dropped if the servers sent no
-    /// messages, or if the added latency could itself cause the failure.
+    /// Keeps the cases that could show the same bug. For example, a case with more latency is dropped if high latency
+    /// could make a correct server fail in the same way.
     fn admissible(&self, cases: Vec<Case>) -> Vec<Candidate> {
         let search = &self.search;
         let is_slower = |case: &Case| case.options.latency > search.best.options.latency;

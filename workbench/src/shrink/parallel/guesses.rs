@@ -1,5 +1,5 @@
-//! Builds *guesses*: small test cases that may reproduce a failure. A failure report mentions some operations and a
-//! time. We call these a *clue*, and base the guesses on them.
+//! Builds *guesses*: small test cases that may reproduce a failure. Each guess is based on a *clue*, which consists of
+//! the operations and the time that a failure report mentions.
 //!
 //! Delta debugging takes several rounds to find the one operation that matters, but the report often names it: "value
 //! 17 was lost, and its copies were dropped at 1.3 s". One guess is then a case with only the broadcast of 17 and the
@@ -21,7 +21,7 @@ use crate::shrink::evidence::Clue;
 /// A latency that is much longer than the scheduler's jitter, so that simultaneous operations always overlap.
 const RACE_LATENCY: Duration = Duration::from_millis(50);
 
-/// How many nearby operations to add to the operations of a clue. We build guesses with each of these numbers.
+/// The first guesses use only the clue's operations. Later guesses add this many operations from around the same time.
 const NEIGHBOURS: [usize; 3] = [0, 2, 6];
 
 /// The number of nearby operations in the last guess, which is an [`excerpt`] of the run.

@@ -12,7 +12,8 @@
 //! 3       the same, with fewer settings           nothing simpler fails, so the search ends
 //! ```
 //!
-//! The simplifications come from the passes of the sequential search: see `candidates`. `rank` compares cases.
+//! The module `candidates` generates the simplifications, by reusing the passes of the sequential search.
+//! The module `rank` decides which case is simplest.
 //!
 //! A single failure may be due to chance, so the next round also repeats the best case. If that case rarely fails, the
 //! search falls back to a larger case (see `trials`). If any case was flaky, an extra round of repeats picks the winner
@@ -107,8 +108,8 @@ pub(crate) fn shrink_processes(
     )
 }
 
-/// Whether a run fails only because too few operations succeeded, and would pass the more lenient checks for a
-/// scenario. See [`TOO_FEW_SUCCESSES`](super::TOO_FEW_SUCCESSES).
+/// Whether a run's only problem is that too few operations succeeded.
+/// [`TOO_FEW_SUCCESSES`](super::TOO_FEW_SUCCESSES) explains why such a run can't be shrunk.
 pub(crate) fn has_only_too_few_successes(run: &ProcessRun) -> bool {
     let as_scenario = || check_scenario(&run.recording, &run.options);
     run.failure().is_some_and(|failure| failure.is_excused_in_scenario(as_scenario))

@@ -27,8 +27,7 @@ const MAX_TIDYING: usize = 2;
 /// How long a round continues after it has found a smaller failing case. This lets nearly finished runs complete.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// If failures are flaky, a round runs each candidate up to this many times.
-/// This is also the number of top-ranked cases that such a round repeats.
+/// If failures are flaky, a round runs each candidate up to this many times, and reruns this many of the best cases.
 const HEDGE: usize = 3;
 
 /// While the best case has more operations than this, the search prefers trying new candidates to confirming it.
@@ -55,7 +54,7 @@ pub(super) struct Rounds<R> {
     /// Whether the best case failed when it ran alone. `None` unless that was tried.
     pub fails_alone: Option<bool>,
     pub trials: Trials<R>,
-    /// Edits that kept the failure in the last round, but didn't win. The next round applies them to the best case.
+    /// The edits behind the last round's runners-up. The next round tries these edits on the best case.
     edits: Vec<Edit>,
     /// How many rounds have started.
     pub rounds: usize,
@@ -162,7 +161,7 @@ impl<R: CaseRun> Rounds<R> {
         };
         let steadier = flaky.map(|flaky| self.derive(flaky, |source| source.steadier()));
         let simpler = self.derive(best, |source| {
-            // Try removing the steps after the failure. If the last round made no progress, those steps may be needed.
+            // Try removing the steps after the failure, but not after a round without progress: they may be needed.
             let cut = if self.idle == 0 { source.cut_at_failure() } else { vec![] };
             [cut, source.all(&self.edits)].concat()
         });
@@ -195,7 +194,7 @@ impl<R: CaseRun> Rounds<R> {
         })
     }
 
-    /// Runs a round. The round ends early once it has found a smaller case, unless a much smaller one is still running.
+    /// Runs a round. The round may end early once it has found a smaller failing case.
     fn run_round(
         &mut self,
         round: &[Candidate],
@@ -227,8 +226,8 @@ impl<R: CaseRun> Rounds<R> {
         }
         let best = self.trials.best();
         self.idle = if best.size < before { 0 } else { self.idle + 1 };
-        // Don't reuse edits that removed operations. An edit only means "take this pass's nth candidate", so it would
-        // remove different operations from the new best case.
+        // Don't reuse edits that removed operations. An edit is only an index into a list of candidates. The new best
+        // case has a different list, so the same edit would remove different operations.
         failed.retain(|other| {
             other.case != best.case && Size::of(&other.case).operations == before.operations
         });

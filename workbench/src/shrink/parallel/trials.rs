@@ -100,7 +100,8 @@ impl<R> Trials<R> {
         self.failing.swap_remove(0)
     }
 
-    /// The best case, followed by the simplest case if that is a different one. Empty unless some case is flaky.
+    /// The cases for the final round: the best case, then the simplest case. A case that is both is listed once.
+    /// If no case is flaky, there is no final round and the list is empty.
     pub fn finalists(&self) -> Vec<Case> {
         let simplest = self.failing.iter().min_by_key(|trial| (trial.size, &trial.clutter));
         let mut cases = vec![self.best().case.clone()];

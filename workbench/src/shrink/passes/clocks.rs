@@ -45,7 +45,6 @@ fn rounded(offset: f64, unit: f64) -> ClockError {
 }
 
 impl<J: Judge> Search<J> {
-    /// Removes and simplifies clock steps.
     pub fn simplify_clocks(&mut self) -> Result<(), Over> {
         self.drop_steps_of(FaultKind::Clock)?;
         self.keep_if_fails(self.best.without_drift())?;

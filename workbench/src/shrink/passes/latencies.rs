@@ -41,7 +41,7 @@ impl Case {
 impl<J: Judge> Search<J> {
     /// Tries to give a [chaotic](Case::is_chaotic) run a constant latency, which makes its timing less fragile.
     ///
-    /// If too few requests succeeded, first try the run without outages, because outages make shrinking slow.
+    /// Outages make shrinking slow. If the failure is that too few requests succeeded, we first try without outages.
     pub fn make_latency_constant(&mut self) -> Result<(), Over> {
         if !self.best.is_chaotic() {
             return Ok(());
@@ -55,7 +55,8 @@ impl<J: Judge> Search<J> {
 
     /// Tries to replace random latencies with explicit latencies for as few messages as possible.
     ///
-    /// Delaying all messages is the last resort, because every operation then affects the timing of the others.
+    /// The last resort is to give every message an explicit latency. Such a run is hard to shrink, because removing one
+    /// operation changes the timing of the other operations.
     pub fn name_latencies(&mut self) -> Result<(), Over> {
         const ONE_IN: [usize; 4] = [101, 31, 11, 5];
         const TRIES: usize = 5;

@@ -9,7 +9,7 @@ use crate::shrink::minimize::{minimize, thin_out};
 use crate::shrink::search::{Over, Search};
 
 impl<J: Judge> Search<J> {
-    /// Assigns operations to nodes instead of client workers, which is necessary before a node can be removed.
+    /// Assigns each operation to a fixed node, rather than to a client. The search can't remove nodes until then.
     pub fn pin_operations(&mut self) -> Result<(), Over> {
         let as_planned = self.best.with_operations_at_nodes();
         if as_planned != self.best && !self.keep_if_fails_as_slow(as_planned)? {
@@ -87,8 +87,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Removes explicit latencies, and then as many operations as possible. `runs` limits the number of attempts to
-    /// remove operations. Returns false if that limit ended the pass early.
+    /// Removes as many operations as possible in a limited number of runs. Returns false if the limit ended the pass.
     pub fn drop_operations_within(&mut self, runs: usize) -> Result<bool, Over> {
         self.drop_delays()?;
         let (spans, last) = (self.best.spans(), self.runs + runs);
@@ -102,8 +101,9 @@ impl<J: Judge> Search<J> {
         }
     }
 
-    /// If several operations remain, tries to remove each of them, with several seeds. Some services reply at random,
-    /// so removing one request changes the later replies and may hide the bug. Another seed may show the bug again.
+    /// Tries to remove operations one at a time, and tests each removal with several seeds.
+    /// One seed isn't enough, because some services reply at random. Removing a request changes their later replies,
+    /// which may hide the bug.
     pub fn drop_operations_with_some_seed(&mut self) -> Result<(), Over> {
         const ENOUGH: usize = 3;
         const MOST: usize = 12;

@@ -95,7 +95,8 @@ impl<J: Judge> Search<J> {
         {
             return Ok(());
         }
-        // The run redirected operations from spare or destroyed nodes to members. Assign them to those members.
+        // If an operation is planned for a spare or destroyed node, its client contacts a member instead. Update the
+        // plan to use the nodes that were actually contacted.
         self.keep_if_fails(self.best.with_operations_as(&self.invocations))?;
         self.drop_stalled_reconfiguration()?;
         self.drop_steps_of(FaultKind::Reconfiguration)?;

@@ -92,7 +92,7 @@ fn suspects(operations: &[Step], clues: &[Clue], rng: &mut StdRng) -> Vec<Step> 
     neighbours.shuffle(rng);
     chosen.extend(neighbours);
     chosen.truncate(SUSPECTS);
-    // Shuffle all of them, all but the first, or none.
+    // Sometimes shuffle all the suspects, sometimes all but the first, and sometimes none.
     let unshuffled = [0, 1, 1, SUSPECTS, SUSPECTS][rng.random_range(0..5)];
     chosen[unshuffled..].shuffle(rng);
     chosen.into_iter().map(|index| operations[index].clone()).collect()
@@ -107,7 +107,7 @@ struct Scheduler {
     outages: Vec<[Verb; 2]>,
     lengths: Vec<Duration>,
     /// The messages that a schedule may delay. These are the first few messages that n0 sends on each link.
-    /// Empty if the failure is one that delays can cause even in a correct server, such as a lack of progress.
+    /// Empty for failures such as a lack of progress, because a delay can cause those even in a correct server.
     messages: Vec<MessagePlace>,
 }
 
@@ -142,7 +142,7 @@ impl Scheduler {
 
     fn schedule(&mut self, suspects: Vec<Step>) -> Case {
         let percentile = self.rng.random_range(0..100);
-        // Sample two messages and take the earlier, because a short run may end before it sends a late message.
+        // Prefer to delay an early message, because a short run may never send the later ones.
         let message = self.messages.sample(&mut self.rng, 2).min_by_key(|place| place.nth).copied();
         match (percentile, message) {
             (0..25, _) => self.race(suspects),

@@ -99,7 +99,7 @@ impl<J: Judge> Search<J> {
         self.drop_kinds_of_faults()
     }
 
-    /// Keeps only a window at the end of the run, and doubles the window until the run fails.
+    /// Tries to keep only a short window at the end of the run. If the failure disappears, tries ever longer windows.
     ///
     /// The window is moved to the start of the run. That changes the order in which the nodes' timers expire, so each
     /// window is tried with several seeds.

@@ -21,7 +21,7 @@ pub fn listing(mark: &Mark, repository: &Repository) -> Result<String, Fault> {
     Ok(format!("`{path}`\n{}", fenced(language, &lines)))
 }
 
-/// A file's language and comment marker. Callouts such as ① go in comments, so that readers can still copy the code.
+/// A file's language and comment marker. We put callouts such as ① in comments, so that copied code stays valid.
 fn language(path: &str) -> (&str, &str) {
     match path.rsplit('.').next() {
         Some("rs") => ("rust", "//"),

@@ -136,7 +136,6 @@ fn is_year(number: &str) -> bool {
     number.parse().is_ok_and(|year: u16| (1900..2100).contains(&year))
 }
 
-/// The text of a picture, without its tags.
 fn text_of(svg: &str) -> String {
     let texts = svg.split('<').filter_map(|piece| Some(piece.split_once('>')?.1));
     texts.collect::<Vec<_>>().join(" ")

@@ -51,7 +51,8 @@ impl Manifest {
         self.add(path, self.0.len(), "\n[dependencies.tokio]\nworkspace = true\n");
     }
 
-    /// Sets `flags = "$(challenge) more"` in the stage's metadata. Returns false if the key can't be inserted.
+    /// Sets the `flags` key in the stage's metadata. For example, the arguments `echo` and `--rate 5` give
+    /// `flags = "$(echo) --rate 5"`. Returns false if the key can't be inserted.
     pub fn set_challenge(&mut self, challenge: &str, more: &str) -> bool {
         let path = format!("{STAGE_TABLE}.flags");
         let flags = format!("$({challenge}) {more}").trim_end().to_owned();

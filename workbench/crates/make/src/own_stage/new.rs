@@ -183,8 +183,8 @@ pub(crate) fn files(folder: &Path) -> Result<Vec<PathBuf>, MakeError> {
     Ok(files)
 }
 
-/// Whether the crate's name means a module in `file`. In a library that has `mod raft;`, the path `raft::Role` refers
-/// to that module, even if the crate is also called `raft`.
+/// A crate called `raft` may contain `mod raft;`. Inside its library, `raft::Role` then refers to the module, and must
+/// not be renamed. Returns whether `file` is part of such a library.
 fn is_crate_name_a_module(root: &Path, stage: &StageCrate, file: &Path) -> bool {
     let is_program = file.starts_with("src/main.rs") || file.starts_with("src/bin");
     let library = read(&root.join(stage.server())).unwrap_or_default();
@@ -214,8 +214,8 @@ fn workload_type(source: &str) -> Option<String> {
     Some(source.split_once("Workload for ")?.1.split_whitespace().next()?.to_owned())
 }
 
-/// The code that a test needs to use the custom workload of the stage in `folder`: a module declaration, and a method
-/// call on its `Stage`. Both are empty if the stage has no custom workload.
+/// Returns two code snippets for a generated test: a `mod workload;` declaration and a `.with_workload()` call.
+/// Both are empty if the stage in `folder` has no custom workload.
 pub fn workload_code(folder: &Path) -> (String, String) {
     let source = fs::read_to_string(folder.join(WORKLOAD_FILE)).unwrap_or_default();
     workload_type(&source).map_or_else(Default::default, |workload| {

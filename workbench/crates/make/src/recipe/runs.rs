@@ -51,7 +51,7 @@ pub(super) fn simulate(
     flags.extend(last_flags(make, &single_run(make, make.asked)?));
     let mut command = Command::new(match profile {
         Profile::LongSweep => {
-            // The build profiles a few seeds with the `outcomes` command, which has no flags to limit a sweep.
+            // This build runs `outcomes` to record a profile. Remove the flags that `outcomes` doesn't accept.
             let (package, mut flags) = (&make.package(stage), flags.clone());
             flags.retain(|flag| flag != "--fail-fast");
             take_flag(&mut flags, "--jobs");
@@ -165,7 +165,8 @@ pub(super) fn single_run(make: &Context, command: &Invocation) -> Result<Invocat
         return Ok(command.single_run());
     }
     let challenge = make.challenge()?;
-    // If the workload comes from the challenge's stage, another name would select another stage's checker.
+    // A stage without a `workload.rs` takes a custom workload from the stage that the challenge is named after.
+    // In that case, keep the challenge's name, because another name would select a different checker.
     let supplies_workload = make.has_workload(challenge)
         && !command.get(Stage).is_some_and(|stage| make.has_workload(stage));
     let name = if supplies_workload { challenge } else { make.workspace.lasting_name(challenge) };

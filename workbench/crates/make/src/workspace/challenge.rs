@@ -10,8 +10,8 @@ pub struct Challenge {
     pub flags: String,
     /// The name of the challenge that a user's stage is based on. `None` for the tutorial's challenges.
     ///
-    /// The name comes from the stage's flags: `flags = "$(echo)"` gives `echo`. If the flags refer to no challenge, it
-    /// comes from the `previous` key in `Cargo.toml`. If that key is missing too, it is the stage's own name.
+    /// For example, a stage with `flags = "$(echo)"` is based on `echo`. If the flags don't mention a challenge, we use
+    /// the `previous` key in the stage's `Cargo.toml`. Without that key, we use the stage's own name.
     pub began_as: Option<String>,
 }
 

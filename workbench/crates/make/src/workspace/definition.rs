@@ -11,7 +11,8 @@ pub(super) struct Definition {
     /// The challenges that it includes with `$(name)`. Their flags come first, so this definition can override them.
     pub references: Vec<String>,
     pub flags: Vec<String>,
-    /// The index in `flags` at which the references are expanded. It is 0, unless they all come from later `+=` lines.
+    /// The index in `flags` at which the references are expanded, usually 0. For example, it is 1 if the line
+    /// `a = --strict` is followed by `a += $(b)`.
     pub references_at: usize,
     /// Whether the first line that defines it uses `+=` instead of `=`.
     pub is_addition: bool,
@@ -47,8 +48,8 @@ impl Definition {
         names.filter(|name| *name == old).for_each(|name| new.clone_into(name));
     }
 
-    /// Whether the user wrote this definition. The tutorial's definitions are all in `challenges.mk`, and never refer
-    /// to another challenge, unless the user has added the reference with `+=`.
+    /// Whether the user wrote this definition. The tutorial's definitions are in `challenges.mk` and have no
+    /// references. If the user extends one with `+= $(name)`, it still belongs to the tutorial.
     pub fn is_own(&self) -> bool {
         self.line.is_none() || (!self.references.is_empty() && self.references_at == 0)
     }

@@ -11,7 +11,7 @@ use super::definition::Definition;
 use super::stage_crate::{PACKAGE_PREFIX, StageCrate};
 use crate::error::{MakeError, reject};
 
-/// A line called `echo_targets` adds performance targets, such as `--max-latency`, to the challenge `echo`.
+/// The line `echo_targets = --max-latency 600` adds a performance target to the challenge `echo`.
 pub(super) const TARGETS: &str = "_targets";
 
 /// The path of `challenges.mk` in the workspace `root`.

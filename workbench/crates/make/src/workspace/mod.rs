@@ -87,9 +87,9 @@ impl Workspace {
 
     /// Makes the definitions refer to the book's stages by their canonical names.
     ///
-    /// For example, `stage-counter` normally becomes `counter`. But if the user has created a stage called `counter`,
-    /// the book's stage keeps its long name. The user's `counter` and the tutorial's definitions still mean the book's
-    /// stage when they say `counter`, so we change that name to `stage-counter` there.
+    /// For example, `stage-counter` normally becomes `counter`. If the user has also created a stage called `counter`,
+    /// the book's stage keeps its long name. We then rewrite references to `counter` as `stage-counter` wherever they
+    /// mean the book's stage: in the tutorial's definitions, and in the user's `counter` itself.
     fn resolve_names(&mut self) {
         let in_book = |name: &str| StageCrate::in_book(name).exists(&self.root);
         let names = self.definitions.iter().map(|one| one.name.as_str());
@@ -161,8 +161,8 @@ impl Workspace {
         self.names(&|one| self.has_folder(one) && one.is_own())
     }
 
-    /// The last stage of the tutorial before the stages that use `--liveness`. `make soak` tests this stage under heavy
-    /// message loss. It can't use a later stage, because no server reliably passes a liveness check under such loss.
+    /// The stage that `make soak` tests under heavy message loss. We pick the last stage before the tutorial starts to
+    /// use `--liveness`, because no server reliably passes a liveness check under such loss.
     pub fn last_stage(&self) -> Option<&str> {
         let checks_liveness = |name| {
             let flags = self.flags(name, FlagsFor::Workbench { draws: false });
@@ -182,7 +182,7 @@ impl Workspace {
     /// Fails if there is no such challenge, or if it or a challenge that it refers to is invalid.
     pub fn flags(&self, name: &str, receiver: FlagsFor) -> Result<Vec<String>, MakeError> {
         let mut flags = self.flags_within(name, receiver, 0)?;
-        // If the user wrote all the flags, `--draw` is still missing. It goes first, so that they keep their values.
+        // Add `--draw` if it's missing. It randomises the flags before it, so put it first to keep the user's values.
         if matches!(receiver, FlagsFor::Workbench { draws: true })
             && !flags.iter().any(|flag| flag == "--draw")
         {
@@ -283,8 +283,8 @@ impl Workspace {
         }
     }
 
-    /// A name for the same challenge that keeps its meaning if the user later edits their stage. For example, if the
-    /// stage `mine` has only the flags `$(echo)`, then `mine` becomes `echo`. A name that isn't such an alias is kept.
+    /// Resolves an alias. For example, if the stage `mine` has only the flags `$(echo)`, then `mine` becomes `echo`.
+    /// Unlike the alias, the result keeps its meaning if the user later edits `mine`. Other names are unchanged.
     pub fn lasting_name<'a>(&'a self, name: &'a str) -> &'a str {
         let has_targets = self.find(&format!("{name}{TARGETS}")).is_some();
         match self.find(name).map(|one| (&one.references[..], &one.flags[..])) {

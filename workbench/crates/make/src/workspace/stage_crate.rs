@@ -13,7 +13,6 @@ use std::path::{Path, PathBuf};
 /// The folder that contains the book's stages: all stages after the first five.
 pub(crate) const BOOK_STAGES: &str = "book/stages";
 
-/// The prefix of the package name of each stage in `BOOK_STAGES`.
 pub(crate) const PACKAGE_PREFIX: &str = "stage-";
 
 /// A server that answers only `init`. It is the template for a stage that starts from scratch.
@@ -67,7 +66,7 @@ impl StageCrate {
         StageCrate::top_level(name).exists(root) && StageCrate::in_book(name).exists(root)
     }
 
-    /// The file of its server.
+    /// The source file that defines the stage's server.
     pub fn server(&self) -> PathBuf {
         self.folder.join("src/lib.rs")
     }

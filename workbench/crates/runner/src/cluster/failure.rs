@@ -16,7 +16,6 @@ pub(crate) fn timed_out(expected: &str, timeout: Duration) -> String {
     format!("{NO_REPLY}{expected} within {} s", timeout.as_secs())
 }
 
-/// Describes a set-up request that got the wrong reply.
 pub(crate) fn wrong_reply(expected: &str, why: impl std::fmt::Display) -> String {
     format!("{NO_REPLY}{expected}: {why}")
 }

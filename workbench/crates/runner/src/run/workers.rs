@@ -22,7 +22,6 @@ pub struct Workers {
 struct Worker {
     node: usize,
     process: u64,
-    /// The ID of the client's connection.
     connection: u64,
     client: Box<dyn Client>,
     busy: bool,
@@ -116,7 +115,7 @@ impl Workers {
         }
     }
 
-    /// Marks a free worker as busy. Returns the worker's node and process number (its client's ID in the history).
+    /// Marks a free worker as busy. Returns its node, and the number that identifies its client in the history.
     pub fn start(&mut self, worker: usize) -> (usize, u64) {
         let worker = &mut self.workers[worker];
         worker.busy = true;

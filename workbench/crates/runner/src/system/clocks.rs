@@ -26,9 +26,8 @@ pub struct Clocks {
     /// How many times the monotonic clock has been read. Each reading advances that clock by a nanosecond. The count is
     /// never reset, because a reset could make a sleep seem shorter than it was.
     ///
-    /// The step is tiny on purpose, to expose blocking calls such as `recv_timeout`. Such a call polls the clock until
-    /// a deadline. With tiny steps, reaching the deadline takes so long that the workbench usually reports a blocked
-    /// thread.
+    /// A nanosecond is tiny on purpose. A blocking call such as `recv_timeout` keeps reading the clock until its
+    /// deadline. At a nanosecond per reading, that takes so long that the workbench usually reports the blocked thread.
     monotonic_readings: u64,
     /// The last wall clock reading, measured from `EPOCH` and without any clock skew. It may be ahead of `elapsed`.
     last_wall: Duration,
@@ -90,8 +89,8 @@ impl Clocks {
         self.set_error(0, ClockError::new(state.offset_nanos, 0));
     }
 
-    /// Call this with the `state` that a node's separate process sent back. Advances the wall clock to that node's last
-    /// reading, so that the next reading on any node is later.
+    /// A node in a separate process reads a copy of the wall clock, and sends the copy back in `state`. This method
+    /// catches up with the copy, so that the next reading on any node is later.
     pub fn catch_up_with(&mut self, state: ClockState) {
         self.last_wall = self.last_wall.max(state.last_wall);
     }

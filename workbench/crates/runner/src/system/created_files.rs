@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 struct CreatedFiles {
     paths: BTreeSet<PathBuf>,
-    /// The paths to which a node has moved a file that it didn't create.
+    /// The new paths of existing files that a node has renamed. These files must not be removed.
     kept: BTreeSet<PathBuf>,
     /// How many simulations are running.
     users: usize,
@@ -62,7 +62,7 @@ pub fn note_rename(from: &Path, to: &Path) {
     }
 }
 
-/// The new names of the `paths` that a rename moves: `from` itself and, if it is a directory, its contents.
+/// The new paths of the files that a rename moves. For example, renaming `a` to `b` turns `a/log` into `b/log`.
 fn renamed(paths: &BTreeSet<PathBuf>, from: &Path, to: &Path) -> BTreeSet<PathBuf> {
     let from = normalised(from);
     let moved = paths.range(from.clone()..).map_while(|path| path.strip_prefix(&from).ok());

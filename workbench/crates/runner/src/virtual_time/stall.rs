@@ -7,8 +7,8 @@ use super::thread_time::is_hardly_any;
 /// How long a simulation may loop or sleep without progress. Time spent waiting for a processor doesn't count.
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
-/// On some systems, we can't tell whether an idle thread is asleep or waiting for a processor. On those systems, we
-/// wait this many times longer for an idle thread, so that we don't mistake a busy machine for a stall.
+/// Some systems don't report whether an idle thread is asleep or waiting for a processor. There, an idle thread gets
+/// `PATIENCE` multiplied by this factor, so that we don't mistake a busy machine for a stall.
 const UNSURE: u32 = 10;
 
 /// One sample of a simulation's progress.

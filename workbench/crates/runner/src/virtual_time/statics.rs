@@ -53,9 +53,10 @@ pub fn hosting(program: &Program, settings: &RunSettings, plan: &Plan) -> Result
     Ok(Hosting { program, note })
 }
 
-/// Returns why the nodes need separate processes, if they do. Some statics, such as a logger, are harmless. So a run
-/// without kills ignores statics, unless `evidence` finds that state really leaks. `evidence` can't send a custom
-/// workload's requests, so with such a workload, every static counts as a leak.
+/// Returns why the nodes need separate processes, if they do.
+///
+/// Some statics, such as a logger, are harmless. So in a run without kills, we first test whether state really leaks.
+/// That test can't send a custom workload's requests, so for a custom workload we assume a leak.
 fn why_processes(program: &Program, settings: &RunSettings, plan: &Plan) -> Option<String> {
     match (program.server.as_ref()?.own_static(), plan.has_kills()) {
         (Some(name), true) => Some(format!("A kill has to clear the static {name}.")),

@@ -2,8 +2,8 @@
 //!
 //! A *stray task* is a task from `tokio::spawn`. On the shared runtime, the simulator can't tell which node owns it. So
 //! the task would survive a kill, keep running during a pause, and ignore clock faults. Before a run with such faults,
-//! a short trial run looks for stray tasks. The trial always uses the same flags and seed. So the decision is the same
-//! for a single run as for a sweep over many seeds.
+//! a short trial run looks for stray tasks. The trial uses fixed flags and a fixed seed, so that a single run and a
+//! sweep over many seeds reach the same decision.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -107,7 +107,7 @@ impl ThreadFiles {
         self.nanoseconds(0).unwrap_or_else(|| read(ClockId::ProcessCPUTime))
     }
 
-    /// The thread's total time waiting for a processor. A wait is counted only once it ends.
+    /// The thread's total time waiting for a processor. A wait that is still in progress is not included.
     fn waited(&self) -> Option<Duration> {
         self.nanoseconds(1)
     }

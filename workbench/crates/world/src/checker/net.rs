@@ -8,7 +8,7 @@ use crate::record::journal::{MessageCounts, TrafficByKind};
 pub struct NetResults {
     /// The messages, by kind of sender and receiver.
     pub traffic: TrafficByKind,
-    /// The number of operations invoked. `init` and `topology` aren't operations, but `traffic` includes them.
+    /// The number of operations invoked. The `init` and `topology` requests are counted only as messages.
     pub operations: usize,
 }
 

@@ -42,7 +42,6 @@ impl Unreachable {
     }
 }
 
-/// An operation that ended with a failure.
 pub(crate) struct FailedOperation<'a> {
     pub node: usize,
     pub invoked: &'a Event,

@@ -169,7 +169,7 @@ fn parse_error(error: &serde_json::Error, text: &str, lines: usize) -> io::Error
     if error.is_eof() {
         return invalid(format!("{what}, and the rest is missing{LOST}"));
     }
-    // Serde reports an error at the end of a line as column 0 of the next.
+    // If the error is at the end of a line, Serde gives its position as column 0 of the next line.
     let line = error.line().saturating_sub(usize::from(error.column() == 0)).max(1);
     let rest = text.lines().nth(line - 1).and_then(|text| text.get(error.column().max(1) - 1..));
     if rest.is_some_and(|rest| rest.starts_with(['/', '#'])) {

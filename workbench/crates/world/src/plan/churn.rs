@@ -7,7 +7,7 @@
 //! ```text
 //! 0.21 s  partition n1 | n0 n2   n1 is cut off with a minority,
 //! 0.21 s  request to n1          and gets a request that it cannot complete
-//! 0.48 s  partition n0 | n1 n2   this partition replaces the first, so the network never heals
+//! 0.48 s  partition n0 | n1 n2   this partition replaces the first, with no heal in between
 //! 0.48 s  request to n0
 //! 0.55 s  kill n2                a restart takes 1 ms, so the node only loses its memory
 //! ```
@@ -77,7 +77,7 @@ pub fn churn(
     Scenario { steps, time_limit: Some(end), ..Scenario::default() }
 }
 
-/// Returns the fault steps before `end`. Also returns a `(start time, cut-off node)` pair for each partition.
+/// Returns the faults, and the requests to send to the nodes that are cut off. Each request is a `(time, node)` pair.
 fn faults(
     nodes: &NodeNames,
     strikes: &[Strike],

@@ -106,9 +106,9 @@ impl DowntimeCheck {
 
     /// Schedules the check's requests (probes), given that the minority's links failed at the time `failed`.
     ///
-    /// The probes rotate through the nodes that could be the leader. Some servers elect a leader only when a request
-    /// arrives, so a few probes are sent while the majority recovers. Some servers accept requests only at the leader,
-    /// so the measurement probes every possible leader once per `PROBE_INTERVAL`.
+    /// A few probes are sent while the majority recovers, because some servers elect a leader only when a request
+    /// arrives. During the measurement, every node that could be the leader gets a probe once per `PROBE_INTERVAL`,
+    /// because some servers accept requests only at the leader.
     pub fn probes(
         &self,
         failed: Time,
@@ -122,7 +122,7 @@ impl DowntimeCheck {
         };
         let count = nodes.len() as u64;
         let millis = (PROBE_INTERVAL.as_millis() as u64).div_ceil(count);
-        // Rounding up must not put one node's probes further apart than the downtime that is allowed.
+        // Probe more often if necessary, so that the gap between a node's probes doesn't exceed the allowed downtime.
         let short_gap = Duration::from_millis(millis.min(self.max_millis / count).max(1));
         let times = spaced(failed, PROBE_INTERVAL).chain(spaced(failed + self.period, short_gap));
         let schedule = |(number, time)| {

@@ -100,9 +100,10 @@ impl LivenessCheck {
         (self.majority.len() < nodes.count()).then(|| Partition::blocking(number, nodes, pairs))
     }
 
-    /// The probes of a check that starts at `start`. The nodes of the majority are probed in turn, and each node's
-    /// probes cycle through the kinds of operation. So the leader gets every kind even if the other nodes don't forward
-    /// requests, provided that the check is long enough. One second for each node of the majority is enough.
+    /// The probes of a check that starts at `start`. The nodes of the majority are probed in turn.
+    ///
+    /// Each node gets every kind of operation, because a cluster that doesn't forward requests serves them only at its
+    /// leader. To cover every kind, the check must be long enough. One second per node of the majority is enough.
     pub fn probes(
         &self,
         start: Time,

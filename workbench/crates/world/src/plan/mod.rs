@@ -330,7 +330,8 @@ impl Plan {
     /// When the final operations start, if the network healed at the time `healed`.
     pub fn final_time(&self, healed: Time) -> Time {
         let recovery = self.recovery_time.unwrap_or(RECOVERY);
-        // A liveness check isolates a minority until `healed`. If the scenario's time has passed by then, ignore it.
+        // A scenario can set the time of the final operations. But a liveness check delays the heal, possibly past that
+        // time. In that case, ignore the scenario's time, so that the nodes can still recover.
         let planned = self.final_time.filter(|time| self.liveness.is_none() || *time > healed);
         planned.map_or(healed + recovery, |time| time.max(healed))
     }

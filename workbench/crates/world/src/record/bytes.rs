@@ -1,5 +1,5 @@
-//! Records how many bytes servers received from each other, if `--max-bytes-per-op` sets a limit. The count and the
-//! limit become the last event in the history, so that a stored run can be checked again.
+//! With `--max-bytes-per-op`, a run records how many bytes the servers received from each other. The last event in the
+//! history holds this number and the limit, so that a stored run can be checked again.
 
 use serde_json::json;
 

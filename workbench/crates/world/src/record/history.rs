@@ -203,7 +203,6 @@ pub struct Event {
 }
 
 impl Event {
-    /// Whether this is a nemesis event called `name`.
     pub(super) fn is_nemesis(&self, name: &str) -> bool {
         self.process == Process::Nemesis && self.f == name
     }
@@ -278,7 +277,7 @@ impl History {
         &self.states
     }
 
-    /// Adds the first conflict between the nodes' claims (the invariants that nodes report in their logs).
+    /// Adds the first conflict between the nodes' claims. A *claim* is a node's statement that a key has some value.
     pub fn with_conflict(self, conflict: Option<Conflict>) -> History {
         History { conflict: conflict.map(Box::new), ..self }
     }

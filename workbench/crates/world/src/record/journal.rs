@@ -71,7 +71,7 @@ pub struct TrafficByKind {
 pub struct Journal {
     /// The output and the nodes' names, or `None` if messages are only counted.
     out: Option<(Box<dyn Write + Send>, NodeNames)>,
-    /// When the main phase started. All times are relative to `origin`, so messages wait in `held` until it is known.
+    /// The start of the main phase. All times are relative to it, so earlier messages wait in `held` until it is set.
     origin: Option<Instant>,
     held: Vec<(Envelope, Fate<Instant>)>,
     held_bytes: usize,

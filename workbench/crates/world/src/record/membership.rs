@@ -26,8 +26,8 @@ pub enum MembershipEvent {
     Requested { version: u64, members: Vec<String> },
     /// `node` acknowledges the latest request.
     Acknowledged { version: u64, node: String, removed: Vec<String> },
-    /// The faults ended at `since`, but the latest request is still unacknowledged. The workbench has kept retrying the
-    /// request since then, and `outcomes` counts how those attempts ended.
+    /// The latest request is still unacknowledged, although the faults have ended. `since` is the time when they ended.
+    /// The workbench kept retrying after that time. `outcomes` holds the number of retries that ended in each way.
     Stalled { since: Time, outcomes: BTreeMap<String, u64> },
 }
 

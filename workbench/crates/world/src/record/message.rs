@@ -27,7 +27,7 @@ pub struct Message<Body = Box<RawValue>> {
     pub fate: Fate,
     /// Whether this is the extra copy of a message that the network duplicated (`--duplicate`).
     pub duplicate: bool,
-    /// The body as its sender wrote it. If the server provides a readable description, that replaces the body.
+    /// A readable description of the body, if the server provides one. Otherwise, the original body.
     pub body: Body,
 }
 

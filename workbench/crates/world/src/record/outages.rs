@@ -157,7 +157,7 @@ pub fn outages(history: &History) -> Vec<Outage> {
         let (Some(verb), Value::Json(Json::Object(hit))) = (verb, &event.value) else { continue };
         for (node, result) in hit {
             let disk = result[1].as_str();
-            // If a node is destroyed while it is down, it never restarts, so that outage has no end.
+            // Destroying a node that is already down doesn't end its outage, because the node never restarts.
             if let Some(ended) = open.remove(node.as_str())
                 && (disk != Some(DESTROYED) || outages[ended].kind == OutageKind::Paused)
             {

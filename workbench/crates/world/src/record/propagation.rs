@@ -121,9 +121,8 @@ impl Propagation {
         self.values.iter().filter_map(took).max().unwrap_or_default()
     }
 
-    /// Counts the distinct values in the messages that `partition` dropped. Returns `(dropped, recovered)`.
-    /// A dropped value is recovered if it reached every node anyway. If `healed` is given, the value must have reached
-    /// every node before that time.
+    /// Returns two numbers: how many distinct values `partition` dropped, and how many of them reached every node
+    /// anyway. If `healed` is given, the second number includes only values that reached every node before that time.
     pub fn dropped_by(&self, partition: usize, healed: Option<Time>) -> (usize, usize) {
         let Some(dropped) = self.dropped.get(partition) else { return (0, 0) };
         let is_delivered_before_heal = |&value: &usize| {

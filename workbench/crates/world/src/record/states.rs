@@ -8,8 +8,8 @@
 //! 0.102 s  null
 //! ```
 //!
-//! `null` means empty or unknown. A change can be scheduled for a future time. Setting a value cancels any later
-//! changes. In the example, `synced` was due to become true at 0.105 s, but the kill at 0.102 s cancelled that change.
+//! `null` means empty or unknown. In the example, the save also scheduled a future change: `synced` was to become true
+//! at 0.105 s. That change is missing because the kill came first, and setting a value cancels all later changes.
 //!
 //! A node can read many messages in one instant, and a replay shows the node's state after each message. So each change
 //! also records the last message that the node had read. If two changes have the same time and the same last message,
@@ -81,7 +81,7 @@ pub enum StateKind {
     Shown,
     /// The node's disk: an excerpt as `text`, and the flags `synced` and `torn`.
     Disk,
-    /// An array of the node's replies to probes (requests that sample its state). Recorded only if the run uses probes.
+    /// An array of the node's replies to probes, if the run uses any. A probe is a request that samples a node's state.
     Replies,
     /// The node's log. Each change in the track is one logged line. `null` means that later lines are omitted.
     Logged,

@@ -1,8 +1,8 @@
 //! The interface for *custom workloads*, which users define, and the code that reports their results.
 //!
-//! [`WorkloadKind`] has no variant for custom workloads, because adding a variant would break existing programs. So in
-//! a custom run, every field of that type holds [`PLACEHOLDER`]. The real workload is stored in the run's plan, and the
-//! result of its checker (a [`Judgement`]) is stored in the history.
+//! [`WorkloadKind`] has no variant for custom workloads, because adding a variant would break existing programs. So a
+//! custom run uses [`PLACEHOLDER`] wherever it needs a `WorkloadKind`. The real workload is stored in the run's plan.
+//! The checker's [`Judgement`] is stored in the history.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;

@@ -2,10 +2,10 @@
 //!
 //! This file has the whole workload: its client, checker, results and explanation.
 //!
-//! The checker pairs each invocation in the history with its completion, and checks each pair separately. An operation
-//! that ended `ok` must have returned its payload, compared as a JSON value and not as text. An operation that ended
-//! `fail` is an error too: the node definitely did not echo. An operation that ended `info` has an unknown outcome, and
-//! is ignored.
+//! The checker pairs each invocation in the history with its completion, and checks each pair separately. If the
+//! completion is `ok`, it must have the payload that was sent. Payloads are compared as JSON values, not as text.
+//! A `fail` is always an error, because the node definitely did not echo. An `info` is ignored, because its outcome is
+//! unknown.
 //!
 //! ```text
 //! sent              completion              result

@@ -118,8 +118,7 @@ pub trait Workload: Sync {
         false
     }
 
-    /// The names of the flags that this workload accepts, without the leading dashes. Each name is either `strict` or a
-    /// flag of [`WorkloadOptions`].
+    /// Which flags of [`WorkloadOptions`] this workload accepts, such as `key-count`. The list may include `strict`.
     fn flags(&self) -> &'static [&'static str] {
         &[]
     }
@@ -163,7 +162,7 @@ pub trait Workload: Sync {
 
     /// Parses a result of operation `f` from `history.json`. Returns `None` if the result is invalid.
     ///
-    /// If the result is a set, its last `never_broadcast` elements are values that no client sent.
+    /// If the result is a set, it may end with values that no client sent. `never_broadcast` is how many there are.
     fn reread(&self, _f: &str, value: &RawValue, _never_broadcast: usize) -> Option<Value> {
         JsonValue::read(value).ok().map(Value::from)
     }

@@ -34,7 +34,7 @@ pub struct WorkloadOptions {
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = Model::parse)]
     pub consistency_models: Vec<Model>,
 
-    /// Once a write is acknowledged, nodes must stop returning null for its key within this many milliseconds.
+    /// How long nodes may still return null for a key after a write to that key is acknowledged, in milliseconds.
     /// Time during partitions doesn't count (not in Maelstrom)
     #[arg(long, value_name = "MS", value_parser = whole(0..=u64::MAX))]
     pub max_staleness: Option<u64>,

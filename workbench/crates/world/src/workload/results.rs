@@ -188,7 +188,8 @@ pub fn check_scenario(input: &Input) -> Results {
     Results { verdict: results.worst_verdict(), ..results }
 }
 
-/// Runs all checks. `check` is the workload's own check. It isn't called if the history already holds the result.
+/// Runs the workload's own `check`, then the shared checks. For a custom workload, the history already holds the
+/// workload's result, so `check` isn't called.
 fn check_with(check: impl FnOnce() -> Arc<dyn WorkloadResults>, input: &Input) -> Results {
     let (history, nodes) = (input.history, input.nodes);
     let workload = history.judgement().map_or_else(check, |judgement| Arc::new(judgement.clone()));

@@ -52,8 +52,8 @@ pub trait Session {
     /// may postpone the operation that it chose, and return a preparatory operation first, such as a Kafka `assign`.
     fn next(&mut self, at: Time, rng: &mut StdRng) -> Request;
 
-    /// Builds a request from a step of a scenario (a scripted run). `f` is the operation, and `value` is its argument.
-    /// Scenarios are written in TOML, which has no null. A scenario may therefore write `[0, null]` as `[0]`.
+    /// Builds the request for one step of a scenario file. `f` is the operation's name, and `value` is its argument.
+    /// Scenario files are TOML, which has no null, so `[0]` may stand for `[0, null]`.
     ///
     /// Fails with a message if the argument is invalid.
     fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String>;

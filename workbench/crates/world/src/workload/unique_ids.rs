@@ -290,8 +290,8 @@ pub struct Issued {
     /// The node's latest outage since the previous reply with this ID. A kill takes priority over a pause.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<Outage>,
-    /// The node's first ID, as JSON, if the node started from that ID again after `outage`. This suggests that it lost
-    /// its counter on restart.
+    /// Set if the node's IDs started over after `outage`, which suggests that the node lost its counter on restart.
+    /// The value is the node's first ID, as JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began_again: Option<String>,
 }

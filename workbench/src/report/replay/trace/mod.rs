@@ -21,7 +21,7 @@
 //! | `flight` | for each message: how long it was in flight |
 //! | `fate` | one letter per message; see below |
 //! | `duplicates` | the indexes of the duplicate messages that `--duplicate` added; differences |
-//! | `fields` | the field values of all message bodies, in one flat list. Types are in `shapes` instead |
+//! | `fields` | the field values of all message bodies, in one flat list. A body's `type` is stored in its shape |
 //! | `values` | the values that clients had broadcast by the end; differences |
 //! | `told` | for each node: the values that it had received before the window; differences |
 //! | `copies` | for each value: the indexes of the messages that carry it to a node; differences |
@@ -33,8 +33,8 @@
 //! A `fate` is `d` (delivered), `p` (dropped by a partition), `l` (lost through `--loss`), `m` (missed by a node that
 //! was down) or `u` (still under way when the run ended). A `u` message ends when the trace ends.
 //!
-//! A value that JavaScript would alter, such as a number of 20 digits, is stored as `{"": "its text"}`. A body without
-//! a usable shape has the shape `[]` and one value: the body's text, truncated if it is very long.
+//! JavaScript would alter some values, such as a number of 20 digits. Such a value is stored as `{"": "its text"}`.
+//! If a body can't be split into fields, its shape is `[]`. Its only value is then its text, truncated if very long.
 
 mod standings;
 mod states;

@@ -1,4 +1,4 @@
-//! The `standings` field of a trace (the replay player's input): which nodes are cluster members at each moment.
+//! Computes a trace's `standings` field. It tells the replay which nodes are cluster members at each moment.
 
 use world::membership::{Membership, Standing};
 use world::names::NodeNames;

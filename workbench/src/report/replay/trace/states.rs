@@ -13,9 +13,9 @@
 //! | `logged` | one more line of the node's log; `null` if later lines are omitted |
 //! | `service` | a map from keys to values, or the last timestamp of `lin-tso` |
 //!
-//! A value can change several times in one instant. Most tracks keep only the last of these changes. Other tracks keep
-//! several, and have a list called `after`. For each change, this list gives the index of the message that the node had
-//! just read, or -1 if there is no such message.
+//! A value can change several times in one instant. Most tracks keep only the last of these changes. A track that keeps
+//! several has a list called `after`, with one entry per change. The entry is the index of the message that the node
+//! read just before the change, or -1 if there is no such message.
 //!
 //! Large values are [abridged](world::json::abridge). In a long run, they are abridged further.
 
@@ -128,8 +128,8 @@ impl TraceTrack {
     /// Adds a change, unless the value stays the same. Returns how many bytes it has added.
     fn push(&mut self, time: i64, after: Option<i64>, json: String) -> usize {
         let is_same_instant = self.changes.last().is_some_and(|(last, _)| *last == time);
-        // A message outside the window has the index -1, which could make this change appear before an earlier one.
-        // So never let `after` decrease within an instant.
+        // Don't let `after` decrease within an instant, or the changes would appear out of order. It could otherwise
+        // decrease because messages outside the trace's time window have the index -1.
         let after = after.max(self.after.last().copied().filter(|_| is_same_instant));
         if self.kind != "logged" {
             if is_same_instant && after == self.after.last().copied() {

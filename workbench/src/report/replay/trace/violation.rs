@@ -39,8 +39,8 @@ impl TraceViolation {
     pub(super) fn of(message_window: &MessageWindow, to: Time) -> Option<TraceViolation> {
         let MessageWindow { info, window, conflict, evidence, .. } = message_window;
         let Evidence { symptoms, missing, final_reads } = evidence;
-        // Each mark removes its claim from this list. Otherwise, if a node made both conflicting claims in the same
-        // instant, both marks would show the first claim.
+        // A node may make both conflicting claims at the same instant. To avoid showing the first claim twice, we
+        // remove a claim from this list once it has a mark.
         let mut claims = vec![];
         if let Some(conflict) = conflict {
             let texts = conflict.shown_values().map(|value| [conflict.shown_key(), value]);

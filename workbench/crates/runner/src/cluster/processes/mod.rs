@@ -64,7 +64,6 @@ pub struct Processes {
     temporary_folder: Option<PathBuf>,
     console: Option<Arc<Console>>,
     nodes: Vec<NodeProcess>,
-    /// How often each node has been restarted.
     restarts: Vec<u32>,
     pub(super) claims: Arc<Mutex<ClaimLog>>,
     pub(super) activity: Arc<Mutex<ActivityLog>>,

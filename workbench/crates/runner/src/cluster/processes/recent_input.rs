@@ -13,7 +13,7 @@ pub struct RecentInput {
     lines: VecDeque<Line>,
     /// The last client request that was dropped from `lines`.
     earlier_request: Option<Line>,
-    /// The size of the first line that reached [`COMMON_LINE_LIMIT`], and the number of lines sent since then.
+    /// The size of the first long line, and the number of lines sent after it. See [`COMMON_LINE_LIMIT`].
     first_long_line: Option<(usize, usize)>,
 }
 

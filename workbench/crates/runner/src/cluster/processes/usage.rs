@@ -82,8 +82,9 @@ fn existing_threads() -> Option<u64> {
     load.split_once('/')?.1.split(' ').next()?.parse().ok()
 }
 
-/// The smallest headroom (`limit` minus `used`) among this process's cgroup and its ancestors. For
-/// cgroups v2, which has a single hierarchy, `controller` is empty.
+/// How much more of a resource this process can use before its cgroup, or an ancestor cgroup, reaches a limit.
+///
+/// `limit` and `used` are file names. Pass an empty `controller` for cgroups v2, which has a single hierarchy.
 fn left_in_cgroups(controller: &str, limit: &str, used: &str) -> u64 {
     let is_memory = limit.starts_with("memory");
     let left = |group: &Path| {
@@ -105,7 +106,6 @@ fn own_cgroup(controller: &str) -> Option<PathBuf> {
     Some(Path::new("/sys/fs/cgroup").join(controller).join(path))
 }
 
-/// Finds the first line of `file` that starts with `key`, and parses the number after the key.
 fn number_after(key: &str, file: &Path) -> Option<u64> {
     let text = fs::read_to_string(file).ok()?;
     text.lines().find_map(|line| line.strip_prefix(key))?.split_whitespace().next()?.parse().ok()

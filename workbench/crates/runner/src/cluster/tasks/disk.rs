@@ -19,10 +19,10 @@ const WRITE_BACK: Duration = Duration::from_secs(1);
 /// could exhaust memory.
 const MAX_SEPARATE_WRITES: usize = 16;
 
-/// A detailed replay shows this many bytes from each end of a long value.
+/// How many bytes a replay shows from each end of a long value, while there is room for detail.
 const DETAILED_BYTES: usize = 2_000;
 
-/// Any other replay shows this many bytes from each end of a long value.
+/// Replaces `DETAILED_BYTES` when there is no room for detail.
 const EXCERPT_BYTES: usize = 20;
 
 /// A disk's durable contents, and the writes that have not been synced yet.
@@ -33,7 +33,6 @@ pub struct SimulatedDisk {
     unsynced: VecDeque<Unsynced>,
     /// Whether `synced` holds a write that a crash has cut short (a torn write).
     is_synced_torn: bool,
-    /// Whether a torn write has been loaded since the last crash.
     has_served_torn_write: bool,
     /// How many saves and writes there have been.
     writes: u64,

@@ -22,7 +22,7 @@ use world::record::states::{MessageCopy, StateKind, StateLog, UNKNOWN};
 
 use super::recorder::Recorder;
 
-/// Recording stops once the servers have shown this many bytes of state in one run. Unchanged states count too.
+/// Recording stops once the servers have shown this many bytes of state in one run, including repeats of a state.
 const MAX_SHOWN_BYTES: usize = 512 * 1024 * 1024;
 
 /// The cost of probing is measured in bytes. Each probe costs this much, plus the size of its request and reply.
@@ -158,8 +158,8 @@ impl Inspector {
             replies.map_or(UNKNOWN.to_owned(), |replies| format!("[{}]", replies.join(",")))
         };
         let replies = probe_all();
-        // If the replies have changed since the last visit, repeat the probes. If the two results differ, then reads
-        // have side effects, so discard the recorded states.
+        // Probe again to confirm new replies. A different answer means that reads have side effects, so the recorded
+        // states can't be trusted.
         let is_new = self.record(node, StateKind::Replies, &replies);
         if is_new && self.spent < CONFIRMED_BYTES && probe_all() != replies {
             self.log.with(StateLog::discard);

@@ -64,7 +64,7 @@ pub struct Tasks {
     /// Set when the recording of node states starts.
     inspector: OnceLock<Arc<Mutex<Inspector>>>,
     pub(super) claims: Arc<Mutex<ClaimLog>>,
-    /// The `src` and `dest` strings of sent messages, reused for deliveries to avoid allocation.
+    /// Leftover `src` and `dest` strings from earlier messages. `deliver` reuses them to avoid allocating.
     spare_names: Vec<[String; 2]>,
 }
 

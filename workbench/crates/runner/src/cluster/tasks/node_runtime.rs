@@ -1,5 +1,5 @@
-//! A tokio runtime that belongs to one node, and runs only when the simulation gives it a *turn*. A turn sets the
-//! runtime's clock, and lasts until all of its tasks are waiting.
+//! A tokio runtime for one node. The runtime runs only when the simulation gives it a *turn*. In a turn, we first
+//! update the runtime's clock, and then run the node's tasks until they are all waiting.
 
 use std::io;
 use std::sync::Arc;

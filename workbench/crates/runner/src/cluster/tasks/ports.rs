@@ -64,7 +64,7 @@ impl Wiring {
     }
 }
 
-/// All of an incarnation's I/O goes through here. That lets a kill silence even the threads that the node has started.
+/// Handles all of an incarnation's I/O. After a kill, it discards all output, even from threads that the node started.
 pub struct Ports {
     pub wiring: Wiring,
     /// The simulation's runtime.
@@ -83,7 +83,7 @@ pub struct Ports {
 /// Messages and claims that are held back until a pause ends or a disk sync completes.
 #[derive(Default)]
 struct Held {
-    /// Each message is paired with the time at which its disk sync ends. It can't be sent before then.
+    /// If a message is waiting for a disk sync, the `Instant` is the time at which the sync ends.
     messages: VecDeque<(Option<Instant>, Message)>,
     /// Like `messages`, but for claims. The queues are separate so that claims don't count towards the limit on held
     /// messages.
@@ -267,7 +267,7 @@ impl Ports {
         }
     }
 
-    /// Sends the held messages and claims that no longer wait for a disk sync. Does nothing while the node is paused.
+    /// Sends any held output whose disk sync has ended. Does nothing while the node is paused.
     fn release(&self) {
         let (mut held, now) = (self.held.lock(), Instant::now());
         if !held.is_paused {

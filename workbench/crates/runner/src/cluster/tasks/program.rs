@@ -31,10 +31,9 @@ pub struct Program {
     pub(super) has_runtimes: bool,
     /// Whether a call of `tokio::spawn` is recorded as [`Use::StrayTask`].
     pub(super) finds_stray_tasks: bool,
-    /// The server's [`Handler::describe`].
     pub(crate) describe: Option<Describe>,
     pub(super) uses: Uses,
-    /// Counts how often the simulation has let a node's process run. See `counting_turns`.
+    /// The cost so far of running nodes in separate processes. See `counting_turns`.
     turns: Arc<AtomicU64>,
     pub(super) inspection: Inspection,
 }
@@ -99,7 +98,6 @@ impl Program {
         self.is_main.then(|| Program { has_processes: true, ..self.clone() })
     }
 
-    /// A copy that gives each incarnation its own tokio runtime.
     pub(crate) fn with_runtimes(&self) -> Program {
         Program { has_runtimes: true, ..self.clone() }
     }

@@ -1,5 +1,5 @@
 //! Caches facts about a server type, so that all its simulations can share them. One fact is whether the server has a
-//! *state leak*. This means that state passes between nodes or runs, for example through a `static`.
+//! *state leak*: state that is shared between nodes or between runs, for example in a `static`.
 
 use std::any::{TypeId, type_name};
 use std::collections::BTreeMap;

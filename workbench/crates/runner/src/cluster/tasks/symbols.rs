@@ -7,7 +7,7 @@ use rustc_demangle::demangle;
 
 use crate::cluster::processes::reaper::this_program;
 
-/// The names of statics that `tracing` macros declare. They are harmless, and only cache whether a log call is enabled.
+/// Statics declared by `tracing` macros. We ignore them, because they only cache whether a log call is enabled.
 const CALLSITES: [&str; 2] = ["__CALLSITE", "CALLSITE"];
 
 /// The name of a mutable `static` or `thread_local!` in the crate `of_crate`. Returns `None` if the crate has no such

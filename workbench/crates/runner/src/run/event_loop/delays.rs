@@ -19,7 +19,7 @@ impl EventLoop<'_> {
             (self.moment, self.clock.as_mut().map_or(now, |clock| clock.read(now)));
         self.moment = moment;
         // The nodes' activity has wall-clock timestamps. Convert them to the run's clock, which excludes delays.
-        // No converted timestamp may be earlier than the previous reading of that clock.
+        // Clamp the result, so that it is never earlier than `previous`.
         self.cluster.convert_activity_times(|wall| moment - (now - wall).min(moment - previous));
     }
 

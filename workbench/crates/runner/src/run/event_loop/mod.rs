@@ -118,7 +118,6 @@ enum Scheduled {
     ClockSteps(Time),
     /// Start the holds that are planned up to this time. A hold delays the messages on one link.
     Holds(Time),
-    /// Start a membership change.
     Reconfiguration(Box<Reconfiguration>),
     /// Retry the membership change that has this version.
     RetryChange(u64),
@@ -202,8 +201,8 @@ impl<'a> EventLoop<'a> {
         let plan_size = Some(plan.written_operations())
             .filter(|written| *written > 0)
             .unwrap_or(operations as usize);
-        // The message limits grow with the number of operations. A run may have very few, but its nodes still send
-        // messages while idle. So count at least as many operations as in a random run, and at least one per second.
+        // The message limits grow with the number of operations. But idle nodes send messages too, so the limits must
+        // not be too low in a run that has very few operations.
         let operations = operations.max(plan.end().since(Time::ZERO).as_secs());
         let message_limits =
             MessageLimits::new(&settings.nodes, settings.session.workers as u64, operations);
@@ -368,8 +367,8 @@ impl<'a> EventLoop<'a> {
                 self.inject_node_faults(planned.time);
                 self.set_clocks(planned.time);
                 self.start_holds(planned.time);
-                // Once the plan has ended, stop taking operations from it. We can still get here after that, because
-                // other code, such as the liveness check, schedules operations too.
+                // Not every operation comes from the plan. For example, the liveness check schedules operations after
+                // the plan has ended. Such an operation must not cause us to take another one from the plan.
                 self.may_plan = planned.time < self.plan.end();
                 match planned.assignment {
                     Assignment::Turn(worker) => self.workers.enqueue(worker, planned.request),

@@ -9,13 +9,12 @@ use world::workload::{ClientStep, Request};
 
 use super::{EventLoop, PendingRequest, Scheduled};
 
-/// An operation that a worker has invoked.
 #[derive(Debug)]
 pub(super) struct OpenOperation {
     worker: usize,
     id: OperationId,
     request: Request,
-    /// If the latest request was sent between the node's restart and its `init`, this is the time of the restart.
+    /// When the node restarted. Set only if the node was still waiting for `init` when we sent the latest request.
     before_init: Option<Time>,
 }
 

@@ -1,7 +1,7 @@
 //! Reconfigurations: asks the cluster to change its membership, and then destroys the removed nodes.
 //!
 //! The workbench doesn't know which node can make the change. So it asks the old and the new members in turn, until one
-//! of them acknowledges. Each attempt uses a new client and never times out, so a late reply still counts.
+//! of them acknowledges. Each attempt uses a new client and never times out, so even a late reply is accepted.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -83,12 +83,12 @@ impl EventLoop<'_> {
         request
     }
 
-    /// The node that a client should contact. Returns `node`, or a current member if `node` is spare or destroyed.
+    /// Redirects a client to a current member if the node that it wants is a spare or has been destroyed.
     pub(super) fn contact_for(&self, node: usize) -> usize {
         self.operator.as_ref().map_or(node, |operator| operator.membership.contact_for(node))
     }
 
-    /// Moves an idle worker to another node if a membership change requires that (see `contact_for`).
+    /// Connects an idle worker to the node that `contact_for` now chooses for it.
     pub(super) fn follow_members(&mut self, worker: usize) {
         if self.operator.is_some() {
             let node = self.contact_for(worker % self.nodes.len());

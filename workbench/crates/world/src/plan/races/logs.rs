@@ -147,7 +147,7 @@ pub fn needless_snapshot(plan: &mut Planner) {
 /// Sends a write to each group, and holds the copies that followers forward to the leader. The followers retry, and the
 /// held copies arrive only after many other writes. This race has a single round, which lasts for the whole run.
 pub fn late_duplicate(plan: &mut Planner) {
-    // We assume that servers retry a forwarded request within this time, since they must beat the client's timeout.
+    // A server must retry a forwarded request before the client times out. We assume that it retries within this time.
     const RETRY_TIME: Duration = Duration::from_millis(2_500);
     const WRITES: usize = 128;
 
@@ -229,8 +229,8 @@ pub fn reelection(plan: &mut Planner) {
 fn read_from_deposed_leader(plan: &mut Planner) {
     const REPLIES: usize = 8;
 
-    // First, get Middle to send some replies, which we can hold. A read usually makes the leader send a heartbeat, and
-    // Middle answers it. Even if reads trigger no heartbeats, the loop lasts long enough for a few periodic ones.
+    // First, we need some replies from Middle to hold. Middle replies to the leader's heartbeats, and a read usually
+    // triggers a heartbeat. The loop also lasts long enough for a few periodic heartbeats.
     let mut periods = vec![];
     for _ in 0..REPLIES {
         let start = plan.now();

@@ -1,4 +1,4 @@
-//! Builds the steps of a race (a plan that aims for one interleaving), and maps its groups of nodes to actual nodes.
+//! Builds the steps of a race. A race refers to groups of nodes, and the planner maps these groups to actual nodes.
 
 use std::ops::Range;
 use std::time::Duration;

@@ -31,7 +31,7 @@ pub fn concurrent_writes(plan: &mut Planner) {
 }
 
 /// Left and Right can't reach each other, so both update the key through Middle. Middle restarts during the updates.
-/// The restart is aimed between their first and second round trips.
+/// The aim is to restart Middle after each update's first round trip, but before the second.
 pub fn duel(plan: &mut Planner) {
     plan.start_round();
     let initial = plan.write(Middle);

@@ -39,8 +39,10 @@ use crate::workload::Request;
 pub struct Scenario {
     /// The operations, partitions and node faults. [`Scenario::timeline`] also includes the other kinds of step.
     pub steps: Vec<Step>,
-    /// The faults of individual messages. To replace them, use [`Scenario::with_message_faults`]. Assigning to this
-    /// field would delete the other steps that it stores: those that change clocks, hold messages or change membership.
+    /// The faults of individual messages. To replace them, use [`Scenario::with_message_faults`].
+    ///
+    /// This field also stores the steps that change clocks, hold back messages or change the membership.
+    /// Assigning to the field would delete those steps.
     pub faults: MessageFaults,
     /// When the main phase ends. The default is the next whole second after the last step.
     pub time_limit: Option<Time>,

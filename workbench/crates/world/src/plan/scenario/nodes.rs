@@ -128,7 +128,7 @@ impl Reader<'_> {
         }
         for node in 0..nodes.count() {
             if side_of[node].is_none() && others.is_none() {
-                // `text` is only a part of the item if the item was split at a comma.
+                // If the item was split at a comma, the user probably wrote something like "n0 | n1, n2".
                 if string(key, item)? != text {
                     return Err(comma());
                 }

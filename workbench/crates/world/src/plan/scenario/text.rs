@@ -61,7 +61,8 @@ pub fn parse(text: &str) -> Result<DeTable<'_>, Mistake> {
     }
 }
 
-/// Characters that web pages and word processors substitute for ASCII, as (characters, name, what to type instead).
+/// Web pages and word processors replace some ASCII characters with lookalikes. Each entry has a group of lookalikes,
+/// their name, and what to type instead.
 const TYPOGRAPHIC: [(&[char], &str, &str); 4] = [
     (&['\u{a0}', '\u{2007}', '\u{202f}', '\u{3000}'], "a no-break space", "a space"),
     (&['“', '”', '„', '″'], "a typographic quote", "\""),

@@ -139,15 +139,14 @@ fn seconds(time: Time) -> String {
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
-/// Converts an operation's argument to TOML. The reads of built-in workloads are lists that end with a null, which is
-/// omitted: `["r", 1]`. A custom workload's argument is a table, and keeps all its nulls.
+/// Converts an operation's argument to TOML. Nulls at the end of a list are omitted, so `["r", 1, null]` becomes
+/// `["r", 1]`. A custom workload's argument is a table, and keeps all its nulls.
 fn argument(value: &Json) -> String {
     let Json::Array(list) = value else { return toml(value) };
     let end = list.iter().rposition(|item| !item.is_null()).map_or(0, |last| last + 1);
     format!("[{}]", list[..end].iter().map(argument).collect::<Vec<_>>().join(", "))
 }
 
-/// Converts JSON to TOML.
 fn toml(value: &Json) -> String {
     match value {
         Json::String(text) => quoted(text),
@@ -157,7 +156,7 @@ fn toml(value: &Json) -> String {
                 |(name, value): (&String, &Json)| format!("{} = {}", quoted(name), toml(value));
             format!("{{ {} }}", fields.iter().map(field).collect::<Vec<_>>().join(", "))
         }
-        // TOML has no null. A real table can't be mistaken for this one, because its keys are quoted.
+        // TOML has no null, so write a placeholder. It is unambiguous, because we quote the keys of real tables.
         Json::Null => "{ null = true }".into(),
         Json::Bool(_) | Json::Number(_) => value.to_string(),
     }

@@ -27,8 +27,8 @@ pub fn look_rounded<'a>(values: impl IntoIterator<Item = &'a JsonValue>) -> bool
     // An ID such as `timestamp << 22` ends in many zero bits, so it can pass `is_exact` without having been rounded.
     // To exclude such IDs, look at the float's last bit. It is 0 for them, but 1 for about half of all rounded numbers.
     let uses_last_bit = |(_, float): &(&str, f64)| float.to_bits() % 2 == 1;
-    // A clock that ticks in microseconds or milliseconds gives timestamps in nanoseconds that end in 000, like some
-    // rounded numbers. Such timestamps stay below 2^62 until the year 2116.
+    // A nanosecond timestamp ends in 000 if the clock ticks only once per microsecond or millisecond. It can then look
+    // rounded even though it is exact. Nanosecond timestamps stay below 2^62 until the year 2116.
     let may_be_timestamp = |(text, _): &(&str, f64)| {
         text.parse::<u64>().is_ok_and(|nanos| nanos < (1 << 62) && nanos.is_multiple_of(1000))
     };

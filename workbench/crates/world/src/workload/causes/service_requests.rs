@@ -94,7 +94,7 @@ pub fn read(
                 expected,
             });
         }
-        // Only the first copy of a duplicated reply counts.
+        // If a reply was duplicated, use only its first copy.
         (Endpoint::Service(service), Endpoint::Node(node)) if replies.insert(message.id) => {
             let Ok(body) = Fields::read(message.body.get()) else { return };
             // A service replies at once, so the reply's send time is the request's arrival time.

@@ -21,7 +21,7 @@ use crate::workload::{ValueOperation, WorkloadResults};
 
 const MAX_TYPES: usize = 4;
 
-/// How many messages between servers had each effect. A *value* is a number that a client submitted, as in a broadcast.
+/// The number of messages between servers, by category. A *value* is a number that a client sent, as in a broadcast.
 #[derive(Debug, Clone, Default, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Costs {

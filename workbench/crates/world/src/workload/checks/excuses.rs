@@ -41,9 +41,9 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
             first_success[operation.node] = first_success[operation.node].min(ok.index);
         }
     }
-    // A new cluster may reject requests for up to `RECOVERY`, while it elects a leader. We excuse such a failure only
-    // if the nodes exchanged messages, or if the reply was "unavailable". The second case covers a short run that ends
-    // before the first election timeout, when no node has sent a message yet.
+    // A new cluster may reject requests for up to `RECOVERY`, while it elects a leader. Messages between the nodes are
+    // a sign of an election. But a short run can end before the first election timeout, with no messages sent. So we
+    // also accept an "unavailable" reply as a sign that there is no leader yet.
     let may_have_no_leader = |failure: &Failure, from: Time| {
         let is_waiting = failure.code() == Some(ErrorCode::TemporarilyUnavailable);
         (is_custom || workload.may_elect_leader())

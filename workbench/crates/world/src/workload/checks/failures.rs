@@ -46,8 +46,8 @@ pub struct FailedRequest {
     others: usize,
 }
 
-/// Finds the first failed request, if any. If `excuses_outages` is true, skips the requests to nodes that were down or
-/// paused. Those failures don't count against the run, and they can far outnumber the failures that do.
+/// Finds the first failed request, if any. If `excuses_outages` is true, requests to nodes that were down or paused are
+/// allowed to fail. They are then skipped, because they can far outnumber the failures that matter.
 pub fn explain(
     excuses_outages: bool,
     nodes: &NodeNames,

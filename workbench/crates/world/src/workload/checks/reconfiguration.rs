@@ -1,8 +1,8 @@
 //! Checks that the cluster acknowledges the last requested membership change once the faults have ended.
 //!
 //! Without this check, a cluster could pass by never changing its members. This check doesn't verify that an
-//! acknowledged change really happened. Other checks do that indirectly: the workbench destroys the removed nodes, so a
-//! cluster that still needs those nodes fails.
+//! acknowledged change really happened. Instead, the workbench destroys the removed nodes. If the cluster still needs
+//! those nodes, other checks will find a problem.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};

@@ -1,7 +1,8 @@
 //! Checks `--write-free-reads`: a read must not make nodes write to their disks.
 //!
 //! The check sends one read at a time to an idle cluster. If reads go through a durable log, each read causes a write.
-//! Elections and periodic saves can write to disk at any time, so up to half of the reads may be followed by a write.
+//! A correct node can still write at any time, for example during an election. So the check tolerates some writes: it
+//! passes if at most half of the successful reads are followed by a write.
 //!
 //! Counting disk writes per operation would be unreliable, because elections add writes and batching merges them.
 

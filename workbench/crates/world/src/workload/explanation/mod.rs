@@ -206,8 +206,8 @@ pub struct TextBox {
 }
 
 impl Explanation {
-    /// Keeps the first [`MAX_EXPLAINED`] of the `reasons`, and counts the rest. `counts` has a `(noun, total)` pair for
-    /// each kind of violation. The kinds must be in the same order in `counts` as in `reasons`.
+    /// Keeps the first [`MAX_EXPLAINED`] reasons. The argument `counts` gives the total for each kind of violation,
+    /// such as `("lost value", 1500)`. Both arguments must list the kinds in the same order.
     pub fn new<R: Reason>(
         reasons: impl IntoIterator<Item = R>,
         counts: impl IntoIterator<Item = (&'static str, usize)>,
@@ -291,7 +291,7 @@ impl Explanation {
     }
 }
 
-/// Counts the violations of each kind in the range `positions`. `groups` lists all violations as `(noun, count)` pairs.
+/// Numbers all violations from 0, group by group. Then counts how many of each kind are in the given range.
 fn count_by_noun(
     groups: impl IntoIterator<Item = (&'static str, usize)>,
     positions: Range<usize>,

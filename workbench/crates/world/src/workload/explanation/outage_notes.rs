@@ -24,7 +24,8 @@ pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time
     let relevant = by_relevance(outages, suspects, start, end);
     let mut described = relevant[..relevant.len().min(MAX_DESCRIBED)].to_vec();
     described.sort_compact_by_key(|outage| (outage.from, natural_order(&outage.node)));
-    // Also count the kills of nodes that aren't suspects, because a replica that no client talked to can lose data too.
+    // A killed replica can lose data even if no client talked to it. So the summary of omitted outages includes the
+    // kills of nodes that aren't suspects.
     let matters = |outage: &&Outage| {
         relevant.contains(outage)
             || (is_kill(outage) && !outage.is_destruction() && (start..=end).contains(&outage.from))
@@ -57,7 +58,7 @@ fn by_relevance<'a>(
             let recent = all.filter(|pause| pause.meets(start - PAUSE_MATTERS_FOR, Time::MAX));
             chosen.extend(kills.next_back().or_else(|| recent.min_by_key(distance)));
         }
-        // Rank every node's first outage above any node's second, so that the explanation mentions more nodes.
+        // The nodes take turns in the ranking, so that one node with many outages doesn't crowd out the others.
         let rank = |turn, outage| (turn, !is_kill(&outage), *until < end, distance(&outage));
         ranked.extend((0..).zip(chosen).map(|(turn, outage)| (rank(turn, outage), outage)));
     }

@@ -119,8 +119,8 @@ impl Session for KeySession {
     }
 
     /// Returns a request that tests whether the cluster is available: a read, a write of 0, or a `cas` from 0 to 0.
-    /// After one of these writes succeeds, the key holds 0, so all three requests succeed on a correct server.
-    /// If no key has been written yet, there is nothing to read, so the write comes first.
+    /// The `cas` expects 0 because that is the value that the write stores.
+    /// The series normally starts with the read. If there is no key to read yet, it starts with the write.
     fn probe(&self, main_phase: &History, _number: usize, turn: usize) -> Option<Request> {
         let written = last_written_key(main_phase);
         let kinds = if self.has_cas { 3 } else { 2 };
@@ -172,8 +172,7 @@ struct KeyClient {
 }
 
 impl KeyClient {
-    /// The result of a read that found no value: just the key, as in `[7]`. Returns `None` if `request` isn't a read,
-    /// or if `reads_nothing` is off.
+    /// The result to record when a read finds no value. It is just the key, as in `[7]`.
     fn nothing(&self, request: &Request) -> Option<Value> {
         let operands =
             request.value.as_ref().filter(|_| self.reads_nothing && request.f == "read")?;

@@ -112,8 +112,8 @@ struct ValueClient {
 }
 
 impl Client for ValueClient {
-    /// Numbers the adds in the order in which they are sent, because the checkers rely on that order. It differs from
-    /// the planned order if a scenario's step overtakes a step that is waiting for a free worker.
+    /// Renumbers the adds as they are sent, because the checkers expect values to be sent in ascending order. In a
+    /// scenario, adds can be sent out of the planned order: while one waits for a free worker, another may overtake it.
     fn prepare(&mut self, request: &mut Request) {
         let mut sent = self.adds.sent.get().unwrap_or(0);
         if let Some(value) = &mut request.value {

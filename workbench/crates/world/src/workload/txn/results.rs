@@ -33,7 +33,7 @@ impl TransactionResults {
     fn ranked(&self) -> Vec<Anomaly> {
         let mut ranked: Vec<Anomaly> = self.wrong_replies().collect();
         let reported = &self.judgement.reported;
-        // `EmptyGraph` (no transaction depends on another) says little, so omit it if another anomaly is reported.
+        // `EmptyGraph` only means that there was nothing to check, so omit it if another anomaly is reported.
         let says_more = |anomaly: &Anomaly| *anomaly != Anomaly::EmptyGraph || reported.len() == 1;
         let others = reported.iter().filter(|anomaly| !Anomaly::WRONG_REPLIES.contains(anomaly));
         ranked.extend(others.copied().filter(says_more));

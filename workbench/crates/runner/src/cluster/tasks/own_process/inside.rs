@@ -40,8 +40,8 @@ pub fn live(start: &StartNode) -> io::Result<()> {
         let Turn { age, clocks, arrived } = turns::read(&mut simulation)?;
         let arrived: Vec<_> = arrived.into_iter().map(unpacked).collect::<io::Result<_>>()?;
         set_clocks(clocks);
-        // `deliver` can't fail, because our inbox has room for all of these messages. It is empty, and it is as large
-        // as the inbox that held them in the parent process.
+        // `deliver` can't fail. These messages fitted in the parent process's inbox, and our inbox is empty and has
+        // the same capacity.
         runtime.turn(age, || arrived.into_iter().for_each(|message| _ = deliver(message)));
         if is_shown
             && let Some(json) = runtime.enter(|| intercept::suspended(|| host.show()))

@@ -72,7 +72,7 @@ pub enum Clue {
         #[serde(skip_serializing_if = "Option::is_none")]
         refused: Option<Time>,
     },
-    /// Clients added one total at a node, but the node forwarded a different total.
+    /// A node forwarded the wrong total. For example, its clients added 7, but it forwarded 5.
     Miscounted {
         /// The node.
         node: String,
@@ -97,8 +97,8 @@ pub enum Clue {
         #[serde(flatten)]
         fate: Fate,
     },
-    /// Another node acknowledged an add, but the reader never learned of it. The reader received none of the deltas
-    /// that were sent after that add.
+    /// Another node acknowledged an add, but the reader never learned of it. Every delta that reached the reader was
+    /// sent before that add.
     Untold {
         /// The node.
         node: String,

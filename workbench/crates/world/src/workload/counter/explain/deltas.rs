@@ -152,7 +152,7 @@ impl SentDelta {
     }
 }
 
-/// The total of the deltas that arrived by the time `by`. If `deduplicates` is true, a repeated message counts once.
+/// Sums the deltas that had arrived by the given time. If `deduplicates` is true, duplicate messages are skipped.
 fn total_received(sent: &[SentDelta], by: Time, deduplicates: bool) -> i64 {
     let mut names = BTreeSet::new();
     let arrived = sent.iter().filter(|sent| sent.arrived(by).is_some());
@@ -163,8 +163,8 @@ fn total_received(sent: &[SentDelta], by: Time, deduplicates: bool) -> i64 {
     new.fold(0, |sum: i64, sent| sum.saturating_add(sent.delta))
 }
 
-/// Finds the deltas that `reader` received twice from `node`. Two equal deltas aren't proof, because clients may have
-/// added the same amount twice. So we report a repeat only if `node` has delivered more than its clients had added.
+/// Finds the deltas that `reader` received twice from `node`. Clients may add the same amount twice, so two equal
+/// deltas aren't proof. The total received from `node` must also exceed the total that its clients had added.
 fn twice(node: &str, reader: &str, adds: &[Add], received: &[(&SentDelta, Time)]) -> Vec<Clue> {
     let mut received = received.to_vec();
     received.sort_compact_by_key(|(sent, at)| (sent.sent, *at));

@@ -86,7 +86,7 @@ impl WrongRead {
 }
 
 impl Clue {
-    /// Describes the clue in a sentence. `reader` names the nodes that returned the wrong sum.
+    /// Describes the clue in a sentence. `reader` lists the nodes that returned the wrong sum, as in `n0 and n2`.
     pub fn in_words(&self, reader: &str) -> String {
         match self {
             Clue::Altered { service, read, at, returned } => {

@@ -205,7 +205,8 @@ impl Keys {
         // Suppose that this write replaced 5 with 7 while an add of 2 was in progress. The node probably computed
         // 5 + 2, so nothing was lost. Such an add is a *rival* explanation that needs no bug, so we report nothing.
         //
-        // But if this node wrote the 5 after the only rival started, the 5 may include that add. Then keep looking.
+        // There is one exception. If there is only one rival, and this node wrote the 5 after that rival started, the 5
+        // may already include the rival's 2. In that case, keep looking.
         let mut on_top = open().filter(|add| value.checked_add(add.delta) == Some(wrote));
         let (rival, has_more) = (on_top.next(), on_top.next().is_some());
         if has_more || rival.is_some_and(|add| by != node || add.invoked > *since) {
@@ -221,9 +222,8 @@ impl Keys {
                 |add: &Add| add.invoked <= known.sent && read.checked_add(add.delta) == Some(wrote);
             open().any(is_based_on_it).then_some((read, known.sent))
         })?;
-        // The rival add explains the write, unless the overwritten value already included that add. For example, adds
-        // of 1 and 2 both read 0. One writes 1, and the other then writes 2. The second write looks like 1 + 1, but it
-        // is really 0 + 2.
+        // A rival is ruled out only if the overwritten value already included it. For example, an add of 1 and an add
+        // of 2 both read 0. The first writes 1, and the second then writes 2. That looks like 1 + 1, but it is 0 + 2.
         if rival.is_some_and(|add| read.checked_add(add.delta) != Some(value)) {
             return None;
         }

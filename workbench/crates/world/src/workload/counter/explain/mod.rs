@@ -159,8 +159,8 @@ impl Trail<'_> {
         })
     }
 
-    /// When the network duplicates a `cas`, one copy can succeed while the sender gets an error for the other copy.
-    /// This function describes such requests if they help to explain the wrong sum.
+    /// Describes the duplicated `cas` requests that help to explain the wrong sum. If the network duplicates a `cas`,
+    /// one copy can succeed and the other can fail. The sender may then believe that its `cas` had no effect.
     fn duplicated_adds(
         &self,
         wrong: &WrongSum,

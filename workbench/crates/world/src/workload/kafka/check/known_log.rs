@@ -61,8 +61,8 @@ impl<'a> KnownLog<'a> {
         }
     }
 
-    /// The index of a message. If a faulty log has the message at several offsets, returns the highest index.
-    /// An offset that holds several messages is treated as if it held only the first of them.
+    /// The index of a message. In a faulty log, the message may have several indices. This returns the highest one.
+    /// If several messages share an index, it belongs to the first message, and is ignored for the others.
     pub fn index(&self, message: &LogMessage) -> Option<usize> {
         let indices = self.indices.get(message)?;
         indices.iter().rev().copied().find(|index| self.offsets[*index].1[0] == message)

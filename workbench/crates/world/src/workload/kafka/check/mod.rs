@@ -50,7 +50,7 @@ use crate::names::NodeNames;
 use crate::record::history::{Failure, History, Kind};
 use crate::record::jepsen;
 
-/// How many examples `results.edn` shows for each type of anomaly that skips or reorders messages.
+/// How many examples of skipped or reordered messages `results.edn` shows, per type of anomaly.
 const SHOWN: usize = 8;
 /// How many entries `results.edn` shows in its other lists.
 pub const MORE_SHOWN: usize = 32;

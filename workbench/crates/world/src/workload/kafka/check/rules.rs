@@ -69,8 +69,8 @@ pub fn incomplete<'a>(
 
 /// If a message was read, every acknowledged message before it in the log must have been read too.
 ///
-/// A faulty log may hold a message at several offsets. If that message was read, this check uses its lowest offset.
-/// Otherwise, it uses the highest.
+/// A faulty log may hold a message at several offsets. An unread message is reported as lost only if none of its
+/// copies comes after the first copy of the message that was read.
 fn lost<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
     let first = |message: &LogMessage| log.indices.get(message)?.first().copied();
     let last = |message: &LogMessage| log.indices.get(message)?.last().copied();
@@ -112,7 +112,7 @@ fn impossible<'a>(history: &'a LogHistory<'a>, logs: &[KnownLog<'a>]) -> Vec<Log
 
 #[derive(Default)]
 struct ProcessProgress<'a> {
-    /// For each key, the latest poll that covered the key, and the last message (if any) that this poll returned.
+    /// The latest poll of each key, with the last message that the poll returned for that key.
     polled: BTreeMap<usize, (Option<Entry<'a>>, &'a LogOperation<'a>)>,
     /// For each key, the last message that the process sent.
     sent: BTreeMap<usize, (Entry<'a>, &'a LogOperation<'a>)>,

@@ -65,8 +65,9 @@ impl<'a> ShownLogs<'a> {
     }
 }
 
-/// The processes that polled every log throughout the final phase. If a poll has an unknown outcome, a new process
-/// takes over. That process has no keys assigned, so its node is never asked for the remaining messages.
+/// The processes that polled every log throughout the final phase.
+/// A process is excluded if one of its final operations had an unknown outcome. A new process then replaces it, but has
+/// no keys assigned. So the node is never asked for the remaining messages.
 fn final_readers(history: &LogHistory) -> BTreeSet<Process> {
     let mut readers = BTreeSet::new();
     for operation in history.operations.iter().filter(|operation| operation.invocation.is_final) {

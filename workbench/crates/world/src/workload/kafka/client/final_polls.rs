@@ -30,7 +30,7 @@ pub struct FinalPolls {
     is_final: Rc<Cell<bool>>,
     /// The highest offset of each key in the main phase, or -1 for a key without messages.
     highest: BTreeMap<String, i64>,
-    /// For each worker: when it started polling, and the offset that it still has to reach in each unfinished log.
+    /// When each worker started polling, and the logs that it hasn't finished. Each log maps to its highest offset.
     unread: BTreeMap<usize, (Time, BTreeMap<String, i64>)>,
 }
 

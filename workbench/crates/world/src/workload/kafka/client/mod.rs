@@ -78,7 +78,8 @@ impl LogSession {
     }
 
     /// Assigns `key` to a client. Sometimes adds the keys in `unassigned`, so that their messages get polled.
-    /// Maelstrom finds such keys by inspecting replies, but our choice of operations must not depend on replies.
+    /// Maelstrom inspects replies to find the keys that still need polling. We track our own sends instead, because our
+    /// choice of operations must not depend on replies.
     fn assign(&mut self, key: u32, rng: &mut StdRng) -> Request {
         let takes_all = rng.random_ratio(1, 3);
         let mut keys =

@@ -11,7 +11,7 @@ use crate::workload::kafka::check::known_log::KnownLog;
 /// The maximum number of offsets that an explanation shows.
 const OFFSETS: i64 = 8;
 
-/// From this offset on, a table with `OFFSETS` columns may be too wide for the terminal.
+/// Offsets this large have so many digits that a full table of them may be too wide for the terminal.
 const LONG_OFFSET: i64 = 100_000;
 
 /// A committed offset that a node forgot or made up.
@@ -29,7 +29,7 @@ pub struct BrokenCommit {
     pub listed: Option<i64>,
     /// The earlier commit, if any, as `(offset, node that acknowledged it, time of the acknowledgement)`.
     pub committed: Option<(i64, String, Time)>,
-    /// The offsets to show: the listed offset, the committed offset, and the offsets in between if they all fit.
+    /// The offsets to show. These are `listed` and the committed offset, plus the offsets between them if there's room.
     pub offsets: Vec<i64>,
 }
 

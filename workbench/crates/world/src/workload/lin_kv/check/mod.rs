@@ -66,7 +66,6 @@ pub fn check(history: &History, max_steps: u64) -> LinKvResults {
     check_keys(&by_key(history), max_steps)
 }
 
-/// Like [`check`], for a history that is already split by key.
 pub(super) fn check_keys(keys: &KeyHistories, max_steps: u64) -> LinKvResults {
     let keys = keys.iter().map(|(key, operations)| (*key, judge(operations, max_steps)));
     LinKvResults { keys: keys.collect_compact(), max_steps }

@@ -16,14 +16,15 @@ use crate::record::history::{History, Kind};
 use crate::time::Time;
 use crate::workload::explanation::{MAX_EXPLAINED, got};
 
-/// An explanation shows only the end of a linearization order: at most this many operations.
+/// The maximum length of `ImpossibleAnswers::order`.
 const MAX_SHOWN: usize = 10;
 
-/// An explanation also shows the writes that the observed values came from, but only if there are at most this many.
+/// An explanation shows which writes produced the values in it. If there are more writes than this, it omits them.
 const MAX_SOURCES: usize = 2;
 
-/// A set of results that can't all be true for one key, whatever the other operations did. In the fields below, a value
-/// is *observed* if one of these operations read it, or expected it in a `cas`.
+/// Operations on one key whose results can't all be true, whatever the other operations did.
+///
+/// A value is *observed* if an operation in `answers` read it, or expected it in a `cas`.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct ImpossibleAnswers {

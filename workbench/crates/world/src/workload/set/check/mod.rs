@@ -23,16 +23,14 @@ pub struct ValuesResults {
     pub strict: bool,
     /// Whether any node was down or paused. If so, every node's final read must be complete, even without `--strict`.
     pub had_outages: bool,
-    /// The nodes whose final reads all failed. Always empty unless `had_outages` is true.
+    /// The nodes whose final reads all failed. Such a node makes the run invalid. Empty unless `had_outages` is true.
     pub unread: Vec<String>,
     /// Duplicate, mistyped or unknown values in reads, by node.
     pub odd_reads: Vec<(String, OddReads)>,
 }
 
 impl ValuesResults {
-    /// A valid run loses no value. With `--strict`, every final read must also be complete, and reads must return only
-    /// values that a client had sent. If any node was killed or paused, every final read must be complete, and `unread`
-    /// must be empty.
+    /// Combines the verdict of `set_full` with the extra rules for `strict` and `had_outages`.
     pub fn verdict(&self) -> Verdict {
         let is_exact = self.incomplete.is_empty() && !self.has_made_up_values();
         let has_recovered = self.incomplete.is_empty() && self.unread.is_empty();

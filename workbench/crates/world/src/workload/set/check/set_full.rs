@@ -56,8 +56,9 @@ pub struct Element {
     /// The value's outcome.
     pub outcome: Outcome,
     /// How long a stable value took to appear, or how long a lost value survived. `None` for a never-read value.
-    /// This is the time in milliseconds from `known` to a read: `last_absent` for a stable value, and `last_present`
-    /// for a lost value. The latency is zero if that read doesn't exist, or started before the value was known.
+    ///
+    /// The latency is measured in milliseconds, starting at `known`. It ends at `last_absent` for a stable value, and
+    /// at `last_present` for a lost value. It is zero if there is no such read after `known`.
     pub latency: Option<u64>,
     /// The first event that proved the value was in the set: an acknowledgement or a read.
     pub known: Option<usize>,
@@ -207,8 +208,8 @@ fn all(length: usize) -> FixedBitSet {
     all
 }
 
-/// Removes from `waiting` the values that the read contains, or, if `present` is false, the values that it omits.
-/// Calls `found` with each removed value. Values that were added after the read completed stay in `waiting`.
+/// Removes values from `waiting`, and calls `found` with each one. If `present` is true, it removes the values that the
+/// read contains. Otherwise, it removes the values that the read omits. It ignores values added after the read ended.
 fn take(waiting: &mut FixedBitSet, read: &Read, present: bool, mut found: impl FnMut(usize)) {
     const BITS: usize = usize::BITS as usize;
     let contained = read.elements.issued().as_slice();

@@ -98,8 +98,8 @@ impl SentValues<'_> {
     /// Scans `journal`, the record of all messages, for copies of the values in `misses`. `added_at` says when clients
     /// sent each value.
     ///
-    /// `watched` maps some values to the nodes that held them. The scan checks whether each node forwarded its value.
-    /// If none of the node's messages could have carried the value, the entry is stored in `unsent`.
+    /// Each entry in `watched` is a value and a node that held it. If the node sent no message that could have carried
+    /// the value, the entry ends up in `unsent`.
     pub fn read<'a>(
         nodes: &'a NodeNames,
         added_at: &'a [Time],

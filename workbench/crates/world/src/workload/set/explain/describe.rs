@@ -93,10 +93,10 @@ impl Reason for MissingValue {
         paragraph
     }
 
-    /// If the value was never sent to a node, we suspect that node and the node that got the client's request.
+    /// If the value was never sent to a node, we suspect an outage of that node, or of the node that the client asked.
     ///
-    /// An `opaque` node may have received the value in encoded form and lost it later. So for such a node, we consider
-    /// all outages up to its last read.
+    /// If the nodes encode their values, the node may have received the value without our noticing, and lost it later.
+    /// In that case, we consider all of its outages up to its last read.
     fn suspects(&self) -> Vec<(String, Time)> {
         let unsent = self
             .lacking

@@ -77,13 +77,14 @@ pub struct MissingOn {
     /// Evidence that this node once had the value, or at least that a client sent the value to this node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forgot: Option<Proof>,
-    /// The kill that may have erased the value. This is the first kill between two moments: when the node was last
-    /// known to have the value, and when its last successful read started.
+    /// The kill that may have erased the value. This is the first kill after the node was last known to have the value.
+    /// Kills after `read` are ignored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kill: Option<Outage>,
-    /// How many *copies* of the value were sent to the node. A copy is a message that carries the value. If the network
-    /// duplicates such a message, there are two copies. If no message clearly carried the value, this is the number of
-    /// messages that might have carried it. For example, the string `"v17"` might stand for the value 17.
+    /// How many messages carried the value to the node, whether or not they arrived. We call these messages *copies*.
+    /// A message that the network duplicated is two copies.
+    ///
+    /// If no message clearly carried the value, possible matches are used instead, such as `"v17"` for the value 17.
     pub sent: usize,
     /// How many of these copies were delivered before the read started.
     pub delivered: usize,
@@ -262,7 +263,7 @@ impl<'a> ValueReads<'a> {
             watched.collect_compact(),
             journal,
         )?;
-        // If a node returned a value that we can't find in its incoming messages, the nodes must be encoding values.
+        // A node may return a value that we never saw it receive. If so, the nodes use an encoding that we can't read.
         let is_named = self.reads.iter().all(|(&node, reads)| {
             let from_client =
                 self.adds.iter().enumerate().filter(|(_, (add, ..))| add.node == node);

@@ -21,7 +21,7 @@ pub struct Analysis {
     pub contradiction: Option<Contradiction>,
 }
 
-/// Finds the anomalies in `history`. If `order` is given, cycles may also include process or real-time edges.
+/// Finds the anomalies in `history`. `order` adds process or real-time edges to the dependency graph.
 pub fn analyse(history: &History, objects: Objects, order: Option<TransactionOrder>) -> Analysis {
     let transactions = Transactions::of(history, objects == Objects::Lists);
     let findings = match objects {

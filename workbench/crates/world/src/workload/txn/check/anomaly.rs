@@ -228,7 +228,7 @@ impl Anomaly {
         self.forbidden_by().is_empty() && !self.is_about_the_check()
     }
 
-    /// Whether this only says that the check was inconclusive.
+    /// Whether the anomaly means that the check was inconclusive, rather than that the server has a bug.
     pub fn is_about_the_check(self) -> bool {
         matches!(self, Anomaly::EmptyGraph | Anomaly::SearchLimit)
     }

@@ -11,8 +11,8 @@ use super::anomaly::{CycleKind, TransactionOrder};
 use super::graph::{Graph, Relation};
 use crate::compact::{CollectCompact, SortCompact};
 
-/// The search for a shortest cycle gives up after following this many edges. A [`OneOverwritten`] cycle may then go
-/// undetected. For the other kinds, we only lose the example, because a separate fast test proves that a cycle exists.
+/// The search for a shortest cycle gives up after following this many edges. For most kinds of cycle, a separate fast
+/// test still tells us whether a cycle exists. There is no such test for [`OneOverwritten`], so we may miss that kind.
 const MAX_EDGES: usize = 1_000_000;
 
 /// A cycle's kind, and which ordering edges it uses: process order, real-time order, or neither (`None`).
@@ -21,9 +21,10 @@ pub type CycleName = (CycleKind, Option<TransactionOrder>);
 /// The cycles of a graph.
 #[derive(Debug, Default)]
 pub struct Cycles {
-    /// The shortest cycle of each kind in each strongly connected component, as a list of transactions. Some kinds
-    /// include others: for example, every `Writes` cycle is also a `Flow` cycle. If a component has a cycle of the
-    /// narrower kind, the search for the broader kind is skipped.
+    /// The shortest cycle of each kind in each strongly connected component. A cycle is a list of transactions.
+    ///
+    /// Redundant kinds are omitted. For example, every `Writes` cycle is also a `Flow` cycle. So if we find a `Writes`
+    /// cycle in a component, we don't search that component for a `Flow` cycle.
     pub found: Vec<Vec<usize>>,
     /// The kinds of cycle that are proven to exist, with or without an example.
     pub exist: BTreeSet<CycleName>,
@@ -128,8 +129,8 @@ impl<'a> Component<'a> {
         }
     }
 
-    /// The transactions at which to start searching for cycles of `walk`'s kind. Each transaction is known to be on
-    /// such a cycle, unless the kind is [`OneOverwritten`].
+    /// The transactions from which `walk` should search. For [`OneOverwritten`], these are only candidates. For every
+    /// other kind, each of them is known to be on a cycle of that kind.
     fn starts(&self, walk: &Walk) -> BTreeSet<usize> {
         let edges = self.edges.iter().enumerate();
         let edges =
@@ -181,7 +182,8 @@ impl<'a> Component<'a> {
 struct Walk {
     kind: CycleKind,
     order: Option<TransactionOrder>,
-    /// The visited set, indexed by node and state. To avoid clearing it, each search marks entries with its start node.
+    /// The visited set, indexed by node and state. An entry holds the start node of the last search that visited it,
+    /// so the set doesn't need to be cleared between searches.
     seen: Vec<Option<usize>>,
     edges: usize,
 }
@@ -224,7 +226,7 @@ impl Walk {
         }
     }
 
-    /// Finds the shortest cycle through `start`, breadth first. The cycle's length must be less than `below`.
+    /// Finds the shortest cycle through `start`, breadth first. `below` is an exclusive limit on the cycle's length.
     fn cycle(&mut self, component: &Component, start: usize, below: usize) -> Option<Vec<usize>> {
         let mut trail = vec![Stop { node: start, state: 0, before: 0 }];
         let mut level = vec![0];

@@ -31,16 +31,20 @@ pub enum Evidence {
     Altered(usize),
     /// A read of a value that no client wrote.
     Unwritten(StepId),
-    /// A read that returned null, although `writer` had written the key. `since` is normally the time when the write
-    /// was acknowledged. If a partition or an outage may have delayed replication, it is the end of that fault instead.
+    /// A read that returned null, although the transaction `writer` had written the key.
+    ///
+    /// The read's staleness is measured from the time in `since`. Normally, that is when the write was acknowledged.
+    /// If a partition or an outage may have delayed replication, `since` is when that fault ended.
     Missing { read: StepId, writer: usize, since: Time },
-    /// The node `reader` returned many values, but none that was written at the node `writer`.
+    /// One node (`reader`) answered many reads, but never returned a value written at another node (`writer`).
     NeverShown { writer: usize, reader: usize },
     /// The nodes disagree on `key`. `reads` holds each node's final read of the key.
     Diverged { key: KeyId, reads: Vec<StepId> },
-    /// The write `lost` was acknowledged, but is missing from the final `reads`. `known` is an earlier step at the same
-    /// node that read or wrote the final value. That step proves that the final value didn't simply overwrite `lost`.
-    /// If the final value is a list or null, no such proof is needed and `known` is `None`.
+    /// An acknowledged write (`lost`) is missing from the final reads.
+    ///
+    /// In a register, the write might simply have been overwritten, so `known` proves that it wasn't. For example, a
+    /// node reads 1 and later writes 2, but the final value is 1. Then `known` is the read of 1. If the final value is
+    /// a list or null, no proof is needed and `known` is `None`.
     LostWrite { key: KeyId, lost: StepId, known: Option<StepId>, reads: Vec<StepId> },
     /// The anomaly is certain, but there is no example to show.
     Certain,

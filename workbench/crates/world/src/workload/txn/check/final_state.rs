@@ -111,7 +111,7 @@ struct EndedRun<'a> {
     writes: Vec<Vec<Write>>,
     /// The step that wrote each value. `None` if no step wrote the value, or if several steps did.
     writers: Vec<Option<StepId>>,
-    /// For each transaction, the index of the first event in which another transaction returned one of its writes.
+    /// For each transaction, when its writes were first read by another transaction. This is an index into the history.
     seen: Vec<Option<usize>>,
     /// Maps `(value, node)` to the first successful step that read or wrote the value at that node.
     /// A value is included only if a final read returned it.
@@ -253,7 +253,7 @@ impl<'a> EndedRun<'a> {
         Some(Evidence::LostWrite { key, lost, known, reads })
     }
 
-    /// Whether `event` has a strictly earlier time than `other`. If the times are equal, a node can't tell the order.
+    /// Compares the events' times, not their indexes, because a node can't tell the order of simultaneous events.
     fn is_earlier(&self, event: usize, other: usize) -> bool {
         let events = self.history.events();
         events[event].time < events[other].time

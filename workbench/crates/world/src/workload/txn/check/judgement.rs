@@ -14,7 +14,7 @@ use crate::workload::txn::objects::Objects;
 /// The verdict for the required models, and the models that the history violates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModelJudgement {
-    /// Invalid if a required model or a flag forbids an anomaly that was found.
+    /// Invalid if the history has a forbidden anomaly. The required models and the flags decide what is forbidden.
     pub verdict: Verdict,
     /// The anomalies that decided the verdict.
     pub reported: Vec<Anomaly>,
@@ -51,7 +51,7 @@ pub fn judge(
     let mut reported: Vec<Anomaly> = found().filter(|anomaly| is_forbidden(*anomaly)).collect();
     let is_invalid = !reported.is_empty();
     reported.extend(found().filter(|anomaly| *anomaly == Anomaly::EmptyGraph));
-    // The search for cycles may have hit its limit. Report that only for lists, as Jepsen's checker Elle does.
+    // If the search for cycles gave up, the verdict may be unknown. As in Jepsen's Elle, this applies only to lists.
     let is_undecided = objects == Objects::Lists
         && !is_invalid
         && found().any(|anomaly| anomaly == Anomaly::SearchLimit)

@@ -37,8 +37,8 @@ const SERIAL: [(Model, Option<TransactionOrder>); 3] = [
     (Serializable, None),
 ];
 
-/// The models that don't require a transaction to read from a snapshot. For these models, it is enough to check for
-/// anomalies. No search is needed, because the models accept any order that puts writers before their readers.
+/// The models that don't require a transaction to read from a snapshot. They accept any order that puts writers before
+/// their readers. So it is enough to look for anomalies, without searching for a serial order.
 const WITHOUT_SNAPSHOTS: [Model; 6] = [
     ReadUncommitted,
     ReadCommitted,
@@ -49,8 +49,8 @@ const WITHOUT_SNAPSHOTS: [Model; 6] = [
 ];
 
 impl Levels {
-    /// Finds the strongest models that a history satisfies. `analysis` must have been created with the same `models`,
-    /// because the models tell this function which anomalies the analysis looked for.
+    /// Finds the strongest models that a history satisfies. Pass the same `models` that `analysis` was created for.
+    /// They determine which anomalies the analysis looked for.
     pub fn of(analysis: &Analysis, objects: Objects, models: &[Model]) -> Levels {
         let Analysis { transactions, anomalies, contradiction } = analysis;
         let is_ruled_out =

@@ -87,7 +87,8 @@ pub struct TransactionResults {
 
 /// Checks the transactions of a run.
 ///
-/// An empty dependency graph normally counts as an anomaly. It is allowed in a scenario, unless a reply is wrong.
+/// An empty dependency graph leaves nothing to check, so it is normally reported as an anomaly. In a scenario, an empty
+/// graph is reported only if a node also sent a wrong reply.
 pub fn check(objects: Objects, input: &Input, is_scenario: bool) -> TransactionResults {
     let models = input.options.consistency_models();
     let mut analysis = analyse(input.history, objects, order(&models));

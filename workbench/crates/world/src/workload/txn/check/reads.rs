@@ -6,7 +6,7 @@ use super::evidence::Evidence;
 use super::transaction::{Access, KeyId, Transactions, ValueId};
 use crate::record::history::Kind;
 
-/// Values that other transactions must not see. Both lists are indexed by [`ValueId`], and hold each value's writer.
+/// Values that other transactions must not see. Each field maps a [`ValueId`] to the transaction that wrote the value.
 pub struct Hidden {
     /// Values whose writer aborted.
     pub aborted: Vec<Option<HiddenWriter>>,
@@ -17,9 +17,9 @@ pub struct Hidden {
 #[derive(Debug, Clone, Copy)]
 pub struct HiddenWriter {
     transaction: usize,
-    /// Whether the writer is allowed to read its own value. This is normally true, with one exception. Suppose that a
-    /// request writes 1 and then 2 to a key, but the reply omits the second write. If that transaction reads 1, we
-    /// report an intermediate read, as Jepsen's checker Elle does.
+    /// Whether the writer is allowed to read its own value. Normally it is. But suppose that a request writes 1 and
+    /// then 2 to a key, and the reply omits the second write. If that transaction reads 1, we report an intermediate
+    /// read, as Jepsen's checker Elle does.
     may_read: bool,
 }
 

@@ -15,11 +15,11 @@ use crate::record::outages::outages;
 use crate::time::Time;
 use crate::workload::txn::objects::Objects;
 
-/// Without `--max-staleness`, stale reads aren't anomalies. But `Replication::never_shown` still needs to know how long
-/// replication takes on a healthy network, so it assumes this duration.
+/// How long we assume that replication takes on a healthy network, if `--max-staleness` isn't given.
+/// This default is used only to compute `Replication::never_shown`. It never makes a stale read an anomaly.
 const MAX_STALENESS: Duration = Duration::from_secs(1);
 
-/// How many values a node must return on a healthy network before it can be listed as a reader in `never_shown`.
+/// We need this many non-null reads on a healthy network to conclude that a node never sees another node's writes.
 const MIN_READS: usize = 100;
 
 /// The results of the replication check.

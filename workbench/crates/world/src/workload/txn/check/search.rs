@@ -17,7 +17,6 @@ use crate::workload::txn::objects::Objects;
 /// How many candidate transactions the search examines before it gives up.
 const MAX_STEPS: usize = 1_000_000;
 
-/// The result of the search for a serial order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OrderOutcome {
     Explained,
@@ -83,7 +82,7 @@ struct SerialSearch<'a> {
     is_done: Vec<bool>,
     /// The first transaction that has not been executed.
     first: usize,
-    /// For each successful transaction that has not been executed, the history index of its completion event.
+    /// When the remaining successful transactions completed, as indices into the history.
     ends: BTreeSet<usize>,
     /// The random numbers that `fingerprint` combines: one table for the values, and one for the transactions.
     numbers: [Vec<u128>; 2],

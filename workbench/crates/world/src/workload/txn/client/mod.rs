@@ -48,7 +48,7 @@ impl TransactionSession {
         loop {
             let is_read = is_read_only || rng.random_bool(0.5);
             let index = std::iter::repeat_with(|| rng.random_bool(0.5)).position(|is_here| is_here);
-            // Go back `index` keys from the last key. If the pool is too short for that, choose again.
+            // Count from the end of the pool: 0 is the last key. If the index is out of range, choose again.
             let Some(index) = index.and_then(|index| self.pool.len().checked_sub(index + 1)) else {
                 continue;
             };

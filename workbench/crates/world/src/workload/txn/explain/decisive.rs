@@ -10,9 +10,9 @@ use crate::workload::txn::check::transaction::{
 };
 
 impl Transactions {
-    /// Chooses the list elements to show when explaining `evidence`. An element is chosen if the explanation mentions
-    /// it, or if it is the first difference between two lists of the same key.
-    /// The slice `named` holds the indices of the transactions that appear in the explanation.
+    /// Chooses the list elements to show when explaining `evidence`. These are the elements that the explanation
+    /// mentions, and the elements at which two lists of the same key start to differ.
+    /// The parameter `named` holds the indices of the transactions that appear in the explanation.
     pub(super) fn decisive(&self, evidence: &Evidence, named: &[usize]) -> BTreeSet<ValueId> {
         let mut steps: Vec<&MicroOperation> =
             named.iter().flat_map(|index| self.all[*index].steps()).collect();

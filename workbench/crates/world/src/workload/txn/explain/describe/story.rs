@@ -20,7 +20,7 @@ pub struct AnomalyStory {
     noun: &'static str,
     #[serde(skip)]
     heading: String,
-    /// A sentence that names the weakest consistency models that forbid the anomaly, and a model that allows it.
+    /// Which consistency models forbid the anomaly: `read-committed forbids this, read-uncommitted allows it`.
     pub models: String,
     /// The transactions involved, which the sentences call `T1`, `T2`, and so on.
     pub transactions: Vec<StoryTransaction>,
