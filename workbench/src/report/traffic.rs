@@ -29,7 +29,6 @@ pub struct Traffic {
     workload: WorkloadKind,
     /// The length of each time interval, in seconds.
     pub stretch: f64,
-    stretches: usize,
     /// Messages sent.
     pub sent: Series,
     /// The number and total size of the messages sent in each interval.
@@ -66,13 +65,11 @@ impl Traffic {
 
     pub(super) fn new(info: &RunInfo) -> Traffic {
         let stretch = round_up(info.end.seconds() / MAX_INTERVALS).max(0.1);
-        let stretches = stretches(info.end, stretch);
         Traffic {
             workload: info.workload,
             stretch,
-            stretches,
             sent: Series::default(),
-            volumes: vec![Volume::default(); stretches],
+            volumes: vec![Volume::default(); stretches(info.end, stretch)],
             delivered: Series::default(),
             dropped: Series::default(),
             set_up: 0,
@@ -93,7 +90,7 @@ impl Traffic {
             return;
         }
         // An event at the very end of the run counts towards the last interval, instead of starting a new one.
-        let last = self.stretches - 1;
+        let last = self.volumes.len() - 1;
         let index = |at: Time| ((at.seconds() / self.stretch) as usize).min(last);
         self.sent.add(index(message.sent));
         self.volumes[index(message.sent)] += Volume::of(message.body);
@@ -120,7 +117,7 @@ impl Traffic {
     /// Goes back in time from `at`, one interval at a time, and adds up the messages sent. Stops before the total
     /// exceeds `limit`, and returns the time reached.
     pub(super) fn shortly_before(&self, at: Time, limit: Volume) -> Time {
-        let index = ((at.seconds() / self.stretch) as usize).min(self.stretches - 1);
+        let index = ((at.seconds() / self.stretch) as usize).min(self.volumes.len() - 1);
         let volumes = self.volumes[..=index].iter().enumerate().rev();
         let sums = volumes.scan(Volume::default(), |sum, (index, volume)| {
             *sum += *volume;

@@ -48,19 +48,18 @@ impl FinishedRun<'_> {
         let edn = results.to_edn();
         store.write("results.edn", |file| writeln!(file, "{}", edn.pretty()))?;
         let findings = results.findings().into_iter().map(|finding| finding.0);
-        let more = [
+        let mut more = vec![
             ("seed", Edn::from(info.seed)),
             ("findings", Edn::list(findings)),
             ("partitions", Edn::from(&JsonValue::of(&info.partitions))),
         ];
-        let outages = (!info.outages.is_empty())
-            .then(|| ("outages", Edn::from(&JsonValue::of(&info.outages))));
-        let explanation_json = || ("explanation", Edn::from(&explanation.to_json()));
-        let explained = (!explanation.is_empty()).then(explanation_json);
-        store.write_pretty(
-            "results.json",
-            &edn.with(more.into_iter().chain(outages).chain(explained)),
-        )?;
+        if !info.outages.is_empty() {
+            more.push(("outages", Edn::from(&JsonValue::of(&info.outages))));
+        }
+        if !explanation.is_empty() {
+            more.push(("explanation", Edn::from(&explanation.to_json())));
+        }
+        store.write_pretty("results.json", &edn.with(more))?;
         store.write_pretty(SUMMARY, &RunNumbers::of(results))
     }
 }

@@ -112,9 +112,7 @@ impl Case {
         let handing_over = self.options.workload.values().map(|values| values.f);
         let values = steps.iter_mut().filter_map(|step| match &mut step.action {
             Action::Operation { f, value, .. } if Some(*f) == handing_over => Some(value),
-            Action::Operation { .. } | Action::Partition(_) | Action::Heal | Action::Nodes(_) => {
-                None
-            }
+            _ => None,
         });
         values.enumerate().for_each(|(number, value)| *value = Some(number.into()));
         let scenario = Scenario { steps, ..self.scenario.clone() };
@@ -362,6 +360,6 @@ impl Case {
     }
 }
 
-fn is_operation(step: &Step) -> bool {
+pub(super) fn is_operation(step: &Step) -> bool {
     matches!(step.action, Action::Operation { .. })
 }

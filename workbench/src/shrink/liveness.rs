@@ -57,11 +57,8 @@ impl Case {
         // The check for write-free reads reports `NO_PROGRESS` if no read succeeds. In that case, keep the check.
         let has_rejected_reads =
             finding == Finding::NO_PROGRESS && DiskWrites::find(history).is_some();
-        case.options.keep_steady_state_check(Some(if has_rejected_reads {
-            Finding::WRITES_ON_READ
-        } else {
-            finding
-        }));
+        let kept = if has_rejected_reads { Finding::WRITES_ON_READ } else { finding };
+        case.options.keep_steady_state_check(Some(kept));
         (case.options != self.options).then_some(case)
     }
 

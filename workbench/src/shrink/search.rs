@@ -68,11 +68,6 @@ impl<J: Judge> Search<J> {
         self.invocations = invocations(history);
     }
 
-    pub(super) fn is_small(&self) -> bool {
-        const FEW: usize = 12;
-        self.best.operations().len() <= FEW
-    }
-
     /// Whether the best run so far has too many operations for delta debugging.
     pub(super) fn is_long(&self) -> bool {
         const MANY: usize = 48;

@@ -32,12 +32,8 @@ pub fn lines(
         lines.push(match same {
             Some(index) => Line { time, rank, ..conflicting.remove(index).1 },
             None => {
-                let value = unquoted(value);
-                Line::notable(
-                    time,
-                    rank,
-                    format!("{} claims: {key} is {value}", &nodes[entry.node]),
-                )
+                let text = format!("{} claims: {key} is {}", &nodes[entry.node], unquoted(value));
+                Line::notable(time, rank, text)
             }
         });
     }

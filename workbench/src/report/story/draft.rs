@@ -24,10 +24,9 @@ use super::calls::{self, CallDetail, CallFilter};
 use super::fold::{FoldRules, Folding};
 use super::interruptions::Interruptions;
 use super::line::{Importance, Line, Rank, Style, row};
-use super::logs::LogLines;
 use super::messages::{self, MAX_MESSAGES};
 use super::period::ShownPeriod;
-use super::{claims, exchanges, operations};
+use super::{claims, exchanges, logs, operations};
 use crate::output::plan_source::PlanSource;
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::report::causality::CausalPast;
@@ -228,8 +227,8 @@ impl<'a> Source<'a> {
         later.extend(crash_line(info));
         // Log lines must not crowd out messages, so they get only the remaining space, or a small minimum.
         let remaining = max_lines.saturating_sub(lines.len() + later.len());
-        let logs = LogLines::new(all, end, &rules);
-        let (logs, omitted_logs) = logs.lines(remaining, symptoms, &info.nodes, &position);
+        let (logs, omitted_logs) =
+            logs::lines(all, end, &rules, remaining, symptoms, &info.nodes, &position);
         let max_lines = max_lines + logs.len();
         lines.extend(logs.into_iter().chain(later));
         // The sort is stable, so lines of equal rank keep the order above.
@@ -256,12 +255,8 @@ impl<'a> Source<'a> {
         let mut symptoms = if self.is_about_value { vec![] } else { self.symptoms.clone() };
         symptoms.retain(|symptom| !is_listed || symptom.invoked.is_none());
         let (mut lines, remark) = if style == Style::Plain {
-            messages::lines(
-                all,
-                nodes,
-                self.history,
-                &leading_messages(all, &symptoms, MAX_MESSAGES),
-            )
+            let leading = leading_messages(all, &symptoms, MAX_MESSAGES);
+            messages::lines(all, nodes, self.history, &leading)
         } else {
             let mut causes = all.clone();
             causes.retain(|message| match &self.past {

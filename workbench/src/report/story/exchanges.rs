@@ -230,10 +230,8 @@ impl Delivery {
         let Delivery { request, reply, repeats } = self;
         let repeats = if with_repeats { repeats.as_str() } else { "" };
         let Some(reply) = reply else {
-            return vec![format!(
-                "to {receivers}: {}{repeats}",
-                request.as_deref().unwrap_or("delivered")
-            )];
+            let fate = request.as_deref().unwrap_or("delivered");
+            return vec![format!("to {receivers}: {fate}{repeats}")];
         };
         let request = request.iter().map(|mishap| format!("to {receivers}: {mishap}"));
         request.chain([format!("from {receivers}: {reply}{repeats}")]).collect()

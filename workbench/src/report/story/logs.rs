@@ -9,7 +9,7 @@ use world::text::counted;
 use world::time::Time;
 
 use super::activity::log_line;
-use super::fold::{FoldRules, Repeats};
+use super::fold::FoldRules;
 use super::line::{Line, Rank};
 use super::quote::Quoter;
 use crate::report::violation::Symptom;
@@ -21,50 +21,43 @@ const MIN_LINES: usize = 12;
 /// pipes, so a line that a process logged just before a reply may be read slightly after the reply.
 const PIPE_DELAY: Duration = Duration::from_millis(5);
 
-/// The nodes' log lines up to the end of the story, with repeats merged into one line.
-pub struct LogLines<'a>(Vec<((&'a Activity, &'a str), Repeats)>);
-
-impl<'a> LogLines<'a> {
-    pub fn new(activity: &'a [Activity], end: Time, rules: &FoldRules) -> LogLines<'a> {
-        let entries = activity.iter().filter(|entry| entry.time <= end + PIPE_DELAY);
-        let entries = entries.filter_map(|entry| Some((entry, log_line(entry)?))).collect();
-        LogLines(rules.fold(entries, |(entry, text): &(&Activity, &str)| {
-            ((entry.node, entry.incarnation), entry.time, (*text).to_owned())
-        }))
-    }
-
-    /// Returns the most relevant lines, and a note that says how many lines were omitted.
-    /// The callback `position` gives each line a time and a rank, which together decide its order in the story.
-    pub fn lines(
-        self,
-        max_lines: usize,
-        symptoms: &[Symptom],
-        nodes: &NodeNames,
-        position: impl Fn(&Activity) -> (Time, Rank),
-    ) -> (Vec<Line>, Option<String>) {
-        let distance = |time: Time| {
-            let to = |symptom: &Symptom| {
-                time.since(symptom.at).max(symptom.invoked.unwrap_or(symptom.at).since(time))
-            };
-            symptoms.iter().map(to).min()
+/// Returns the most relevant log lines up to the story's `end`, and a note that says how many lines were omitted.
+/// Repeats are merged into one line. The callback `position` gives each line a time and a rank, which together decide
+/// its order in the story.
+pub fn lines(
+    activity: &[Activity],
+    end: Time,
+    rules: &FoldRules,
+    max_lines: usize,
+    symptoms: &[Symptom],
+    nodes: &NodeNames,
+    position: impl Fn(&Activity) -> (Time, Rank),
+) -> (Vec<Line>, Option<String>) {
+    let entries = activity.iter().filter(|entry| entry.time <= end + PIPE_DELAY);
+    let entries: Vec<_> = entries.filter_map(|entry| Some((entry, log_line(entry)?))).collect();
+    let folded = rules.fold(entries, |&(entry, text)| {
+        ((entry.node, entry.incarnation), entry.time, text.to_owned())
+    });
+    let distance = |time: Time| {
+        let to = |symptom: &Symptom| {
+            time.since(symptom.at).max(symptom.invoked.unwrap_or(symptom.at).since(time))
         };
-        // Many libraries log every message. Such lines have the lowest priority, as the story shows messages anyway.
-        let is_message = |text: &str| text.contains("\"msg_id\"") || text.contains("\"body\"");
-        let mut entries: Vec<_> = self.0.into_iter().enumerate().collect();
-        entries.sort_compact_by_key(|(_, ((entry, text), _))| {
-            (is_message(text), distance(entry.time))
-        });
-        let original = entries.partition_point(|(_, ((_, text), _))| !is_message(text));
-        let kept = original.min(max_lines).max(MIN_LINES).min(entries.len());
-        let omitted: usize = entries.drain(kept..).map(|(_, (_, repeats))| 1 + repeats.count).sum();
-        entries.sort_compact_by_key(|(index, _)| *index);
-        let quoter = Quoter::new(entries.iter().map(|(_, ((_, text), _))| text));
-        let lines = entries.into_iter().map(|(_, ((entry, text), repeats))| {
-            let (time, rank) = position(entry);
-            let text = format!("{} logs: {}", &nodes[entry.node], quoter.quote(text));
-            Line { repeats, ..Line::new(time, rank, text) }
-        });
-        let remark = format!("and {} in node-logs/", counted(omitted, "other log line"));
-        (lines.collect(), (omitted > 0).then_some(remark))
-    }
+        symptoms.iter().map(to).min()
+    };
+    // Many libraries log every message. Such lines have the lowest priority, as the story shows messages anyway.
+    let is_message = |text: &str| text.contains("\"msg_id\"") || text.contains("\"body\"");
+    let mut entries: Vec<_> = folded.into_iter().enumerate().collect();
+    entries.sort_compact_by_key(|(_, ((entry, text), _))| (is_message(text), distance(entry.time)));
+    let original = entries.partition_point(|(_, ((_, text), _))| !is_message(text));
+    let kept = original.min(max_lines).max(MIN_LINES).min(entries.len());
+    let omitted: usize = entries.drain(kept..).map(|(_, (_, repeats))| 1 + repeats.count).sum();
+    entries.sort_compact_by_key(|(index, _)| *index);
+    let quoter = Quoter::new(entries.iter().map(|(_, ((_, text), _))| text));
+    let lines = entries.into_iter().map(|(_, ((entry, text), repeats))| {
+        let (time, rank) = position(entry);
+        let text = format!("{} logs: {}", &nodes[entry.node], quoter.quote(text));
+        Line { repeats, ..Line::new(time, rank, text) }
+    });
+    let remark = format!("and {} in node-logs/", counted(omitted, "other log line"));
+    (lines.collect(), (omitted > 0).then_some(remark))
 }

@@ -6,7 +6,7 @@ use world::plan::scenario::{Action, DEFAULT_SEED, Step, render};
 use world::time::Time;
 
 use crate::options::Concurrency;
-use crate::shrink::case::Case;
+use crate::shrink::case::{Case, is_operation};
 
 /// How long a real node may need to handle a request. A fault within this time races with the node's messages, so the
 /// outcome may differ between runs.
@@ -45,16 +45,14 @@ pub fn is_simpler(case: &Case, other: &Case) -> bool {
 impl Size {
     pub fn of(case: &Case) -> Size {
         let Case { options, seed, scenario } = case;
-        let count = |is_counted: fn(&Action) -> bool| {
-            scenario.steps.iter().filter(|step| is_counted(&step.action)).count()
-        };
-        let operations = count(|action| matches!(action, Action::Operation { .. }));
+        let operations = scenario.steps.iter().filter(|step| is_operation(step)).count();
+        let heals = scenario.steps.iter().filter(|step| step.action == Action::Heal).count();
         let is_random =
             [options.loss > 0.0, options.duplicate > 0.0, options.conditions().draws_latencies()];
         Size {
             has_liveness_check: options.liveness_check(*seed).is_some(),
             operations,
-            faults: scenario.step_count() - operations - count(|action| *action == Action::Heal),
+            faults: scenario.step_count() - operations - heals,
             nodes: options.nodes.count(),
             random_conditions: count_true(is_random),
             message_faults: scenario.faults.iter().count(),
@@ -100,7 +98,6 @@ pub fn has_concurrent_operations(case: &Case) -> bool {
 
 /// Whether a fault starts or ends within [`MARGIN`] after an operation.
 fn has_tight_timing(steps: &[Step]) -> bool {
-    let is_operation = |step: &Step| matches!(step.action, Action::Operation { .. });
     steps.windows(2).any(|pair| {
         is_operation(&pair[0]) && !is_operation(&pair[1]) && pair[1].at.since(pair[0].at) < MARGIN
     })

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::candidates::{Candidate, Candidates, Edit};
 use super::executor::{CaseRun, Executor};
 use super::rank::{Size, is_simpler};
-use super::trials::{REPEATS, Reliability, Trial, Trials};
+use super::trials::{REPEATS, Reliability, Trials};
 use crate::shrink::case::Case;
 use crate::shrink::failure::FailureKind;
 use crate::shrink::search::Over;
@@ -159,12 +159,14 @@ impl<R: CaseRun> Rounds<R> {
             true => is_simpler(&new.case, &best.case),
             false => Size::of(&new.case) < best.size,
         };
-        let steadier = flaky.map(|flaky| self.derive(flaky, |source| source.steadier()));
-        let simpler = self.derive(best, |source| {
-            // Try removing the steps after the failure, but not after a round without progress: they may be needed.
-            let cut = if self.idle == 0 { source.cut_at_failure() } else { vec![] };
-            [cut, source.all(&self.edits)].concat()
+        let steadier = flaky.map(|flaky| {
+            Candidates::new(&flaky.case, self.failure, &flaky.run.record()).steadier()
         });
+        let run = best.run.record();
+        let source = Candidates::new(&best.case, self.failure, &run);
+        // Try removing the steps after the failure, but not after a round without progress: they may be needed.
+        let cut = if self.idle == 0 { source.cut_at_failure() } else { vec![] };
+        let simpler = [cut, source.all(&self.edits)].concat();
         let mut round: Vec<Candidate> = vec![];
         for new in steadier.into_iter().flatten().chain(simpler.into_iter().filter(is_better)) {
             if !self.trials.has_tried(&new.case) && round.iter().all(|old| old.case != new.case) {
@@ -176,14 +178,6 @@ impl<R: CaseRun> Rounds<R> {
         }
         let copies = if flaky.is_some() { HEDGE } else { 1 };
         round.iter().cycle().take(WIDTH.min(copies * round.len())).cloned().collect()
-    }
-
-    fn derive(
-        &self,
-        trial: &Trial<R>,
-        list: impl FnOnce(&Candidates) -> Vec<Candidate>,
-    ) -> Vec<Candidate> {
-        list(&Candidates::new(&trial.case, self.failure, &trial.run.record()))
     }
 
     /// The repeats that confirm the best case. If failures are flaky, the next best cases are repeated too.

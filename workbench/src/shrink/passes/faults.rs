@@ -4,7 +4,6 @@ use world::network::faults::{MessageFault, MessagePlace};
 use world::plan::scenario::FaultKind;
 
 use crate::options::Options;
-use crate::shrink::case::Span;
 use crate::shrink::judge::Judge;
 use crate::shrink::minimize::minimize;
 use crate::shrink::search::{Over, Search};
@@ -31,9 +30,7 @@ impl<J: Judge> Search<J> {
     /// Removes partitions, kills and pauses.
     pub fn drop_spans(&mut self) -> Result<(), Over> {
         let (case, operations) = (self.best.clone(), self.best.operations());
-        minimize(self.best.spans(), |left: &[Span]| {
-            self.keep_if_fails(case.with(&operations, left))
-        })?;
+        minimize(case.spans(), |left| self.keep_if_fails(case.with(&operations, left)))?;
         Ok(())
     }
 

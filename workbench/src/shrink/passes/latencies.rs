@@ -92,11 +92,12 @@ impl<J: Judge> Search<J> {
     /// link and send time. For a small run, we then try other messages that were sent at that instant, and finally
     /// match messages by their position on the link.
     pub fn keep_if_fails_as_slow(&mut self, case: Case) -> Result<bool, Over> {
+        const FEW: usize = 12;
         let mut delays = self.named_delays();
         if delays.is_empty() || case == self.best {
             return self.keep_if_fails(case);
         }
-        let is_small = self.is_small();
+        let is_small = self.best.operations().len() <= FEW;
         while !self.keep_if_fails_with(&case, &delays)? {
             if !is_small || delays.iter().all(|delay| delay.departure.rank == 0) {
                 return Ok(is_small && self.keep_if_fails(case)?);

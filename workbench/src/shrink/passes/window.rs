@@ -137,10 +137,8 @@ impl<J: Judge> Search<J> {
                 .as_secs();
             for kept in [1, 2, 4].into_iter().filter(|kept| *kept < gap) {
                 let length = Duration::from_secs(gap - kept);
-                if self.keep_if_fails_with(
-                    &self.best.shortened(start, length),
-                    &self.delays_moved(start, length),
-                )? {
+                let case = self.best.shortened(start, length);
+                if self.keep_if_fails_with(&case, &self.delays_moved(start, length))? {
                     break;
                 }
             }

@@ -57,12 +57,13 @@ pub(super) fn states(
     let nodes = info.nodes.count();
     let mut indexes = BTreeMap::new();
     for (index, message) in (0..).zip(messages) {
-        indexes.insert(MessageCopy::new(message.id, message.duplicate), index);
+        indexes.insert(Some(MessageCopy::new(message.id, message.duplicate)), index);
     }
+    let index_of = |copy: &Option<MessageCopy>| indexes.get(copy).copied().unwrap_or(NO_MESSAGE);
     let mut tracks = vec![];
     let mut add = |of, kind, track: &Track, after: &[Option<MessageCopy>]| {
         let budget = MAX_BYTES_PER_KIND / if of < nodes { nodes } else { services.len() };
-        let after: Vec<i64> = after.iter().map(|copy| index_of(*copy, &indexes)).collect();
+        let after: Vec<i64> = after.iter().map(index_of).collect();
         let mut clipped = TraceTrack { of, kind, changes: vec![], after: vec![] };
         clipped.fill(track, &after, [window.from, to], budget);
         if !clipped.changes.is_empty() {
@@ -91,10 +92,6 @@ pub(super) fn states(
         add(number, "service", &revealed.service(*service), &[]);
     }
     tracks
-}
-
-fn index_of(copy: Option<MessageCopy>, indexes: &BTreeMap<MessageCopy, i64>) -> i64 {
-    copy.and_then(|copy| indexes.get(&copy).copied()).unwrap_or(NO_MESSAGE)
 }
 
 impl TraceTrack {
