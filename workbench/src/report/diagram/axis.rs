@@ -4,18 +4,13 @@
 use world::time::Time;
 
 use super::layout::Layout;
-
-pub struct AxisTick {
-    pub x: f64,
-    /// The label, in seconds.
-    pub text: String,
-}
+use crate::report::ticks::Tick;
 
 /// The minimum distance between two ticks.
 const APART: f64 = 64.0;
 
 /// The ticks for the time range that is shown. Their spacing is 1, 2 or 5 times a power of ten.
-pub fn ticks(layout: &Layout) -> Vec<AxisTick> {
+pub fn ticks(layout: &Layout) -> Vec<Tick> {
     let window = layout.selection.window;
     let needed = APART / layout.moments.scale();
     let powers = (3..=12).map(|power| 10_i64.pow(power));
@@ -26,9 +21,9 @@ pub fn ticks(layout: &Layout) -> Vec<AxisTick> {
     let last = window.to.nanos().div_euclid(step);
     let nanos = (first..=last).map(|number| number * step);
     let shown = nanos.filter(|&nanos| nanos >= window.from.nanos());
-    let tick = |nanos: i64| AxisTick {
-        x: layout.begin(Time::from_nanos(nanos)),
-        text: format!("{:.*} s", decimals as usize, nanos as f64 / 1e9),
+    let tick = |nanos: i64| Tick {
+        at: layout.begin(Time::from_nanos(nanos)),
+        label: format!("{:.*} s", decimals as usize, nanos as f64 / 1e9),
     };
     shown.map(tick).collect()
 }

@@ -47,9 +47,7 @@ pub(crate) fn window_of(
     explanation: &Explanation,
     violation: Option<&FirstViolation>,
 ) -> (Window, Option<Subject>) {
-    let messages = DiagramMessage::all(message_window);
-    let mut messages: Vec<DiagramMessage> =
-        messages.filter(|message| !message.is_set_up()).collect();
+    let mut messages: Vec<DiagramMessage> = DiagramMessage::all(message_window).collect();
     messages.sort_compact_by_key(|message| (message.sent, message.id));
     if let Some(violation) = violation {
         let subject = subject(&messages, &message_window.info.nodes, &violation.focus);
@@ -188,10 +186,8 @@ fn end(messages: &[DiagramMessage], first: Time) -> Time {
     let messages = &messages[messages.partition_point(|message| message.sent < first)..];
     // If possible, don't separate messages that were sent at the same instant.
     let moment = messages.get(MIN_MESSAGES).map(|message| message.sent);
-    let is_shown = |message: &&DiagramMessage| match moment {
-        Some(moment) => message.sent < moment || moment == first,
-        None => true,
-    };
+    let is_shown =
+        |message: &&DiagramMessage| moment.is_none_or(|at| message.sent < at || at == first);
     let shown: Vec<_> = messages.iter().take(MAX_MESSAGES).take_while(is_shown).collect();
     let last = shown.iter().filter_map(|message| message.fate.time()).max().unwrap_or(first);
     // Leave some empty space after the last message, but stop before the next message is sent.

@@ -79,9 +79,7 @@ impl<'a> Selection<'a> {
         };
         let shown =
             |message: &DiagramMessage| is_shown(message.sender()) && is_shown(message.receiver());
-        let messages = DiagramMessage::all(message_window);
-        let mut messages: Vec<DiagramMessage> =
-            messages.filter(|message| shown(message) && !message.is_set_up()).collect();
+        let mut messages: Vec<_> = DiagramMessage::all(message_window).filter(shown).collect();
         messages.sort_compact_by_key(|message| (message.sent, message.id, message.duplicate));
         let mut window = message_window.window;
         let found = messages.len();
@@ -108,10 +106,11 @@ impl<'a> Selection<'a> {
 }
 
 impl<'a> DiagramMessage<'a> {
-    /// All messages in `window`, except messages between two clients.
+    /// All messages in `window`, except the set-up and messages between two clients.
     pub fn all(window: &'a MessageWindow) -> impl Iterator<Item = DiagramMessage<'a>> {
         let workload = window.workload();
-        window.messages.iter().filter_map(move |message| DiagramMessage::new(message, workload))
+        let new = move |message| DiagramMessage::new(message, workload);
+        window.messages.iter().filter_map(new).filter(|message| !message.is_set_up())
     }
 
     fn new(message: &'a Message, workload: &dyn Workload) -> Option<DiagramMessage<'a>> {
@@ -146,7 +145,7 @@ impl<'a> DiagramMessage<'a> {
     }
 
     /// Whether the message is part of the set-up, which is the same in every run.
-    pub fn is_set_up(&self) -> bool {
+    fn is_set_up(&self) -> bool {
         let set_up = ["init", "init_ok", "topology", "topology_ok"];
         let with_client = matches!(self.part, Direction::Request(_) | Direction::Answer(_));
         with_client && self.kind.as_deref().is_some_and(|kind| set_up.contains(&kind))

@@ -136,8 +136,8 @@ impl Picture {
         }
         self.path("axis", &format!("M{to_scale:.1} {axis:.1}H{right:.1}"));
         for tick in axis::ticks(layout) {
-            self.path("axis", &format!("M{:.1} {axis:.1}v5", tick.x));
-            self.text("middle", Point { x: tick.x, y: axis + 17.0 }, &tick.text);
+            self.path("axis", &format!("M{:.1} {axis:.1}v5", tick.at));
+            self.text("middle", Point { x: tick.at, y: axis + 17.0 }, &tick.label);
         }
     }
 
@@ -176,13 +176,11 @@ impl Picture {
     /// Draws the messages first and their labels afterwards, so that no line covers a label.
     fn messages(&mut self, layout: &Layout) {
         let mut placer = LabelPlacer::default();
-        let value =
-            layout.selection.message_window.subject.as_ref().and_then(|subject| subject.value);
         let messages = || layout.selection.messages.iter().zip(&layout.shapes);
         for (message, shape) in messages() {
             match *shape {
                 Shape::Request(point) if message.hands_over.is_some() => {
-                    placer.take(point, shapes::radius(&label(message, value)));
+                    placer.take(point, shapes::radius(&label(message, &layout.selection)));
                 }
                 Shape::Request(point) => placer.take(point, 6.0),
                 Shape::Answer(point) => placer.take(Point { y: point.y - 10.0, ..point }, 8.0),
@@ -207,13 +205,13 @@ impl Picture {
         // Draw client requests last, so that their rings cover the lines that start there.
         let is_request = |shape: &Shape| matches!(shape, Shape::Request(_));
         for (message, shape) in messages().filter(|(_, shape)| !is_request(shape)) {
-            self.message(layout, message, shape, value);
+            self.message(layout, message, shape);
         }
         for (message, shape) in messages().filter(|(_, shape)| is_request(shape)) {
-            self.message(layout, message, shape, value);
+            self.message(layout, message, shape);
         }
         for (message, shape) in messages() {
-            self.label(&label(message, value), message, shape, &mut placer);
+            self.label(&label(message, &layout.selection), message, shape, &mut placer);
         }
         for (message, shape) in messages() {
             self.receiver(layout, message, shape, &mut placer);
@@ -226,13 +224,7 @@ impl Picture {
         }
     }
 
-    fn message(
-        &mut self,
-        layout: &Layout,
-        message: &DiagramMessage,
-        shape: &Shape,
-        value: Option<usize>,
-    ) {
+    fn message(&mut self, layout: &Layout, message: &DiagramMessage, shape: &Shape) {
         let title = title(message, &layout.selection.message_window.info);
         put!(
             self,
@@ -242,34 +234,30 @@ impl Picture {
         );
         match *shape {
             Shape::Request(at) if message.hands_over.is_some() => {
-                let words = label(message, value);
+                let words = label(message, &layout.selection);
                 self.path("ring", &shapes::ring(at, shapes::radius(&words)));
                 self.text("middle", Point { y: at.y + 4.0, ..at }, &words);
             }
             Shape::Request(at) => self.path("square", &shapes::square(at)),
-            Shape::Answer(at) => self.arrow(at, Point { y: at.y - 19.0, ..at }, 1),
+            Shape::Answer(at) => self.arrow(at, Point { y: at.y - 19.0, ..at }),
             Shape::Line { from, to, end } => self.line(from, to, end, message.duplicate),
         }
         put!(self, "</g>");
     }
 
     fn line(&mut self, from: Point, to: Point, end: End, twice: bool) {
-        if matches!(end, End::Delivered) {
-            return self.arrow(from, to, if twice { 2 } else { 1 });
-        }
         self.path("line", &shapes::line(from, to));
         match end {
+            End::Delivered => self.path("solid", &shapes::heads(from, to, 1 + usize::from(twice))),
             End::Dropped | End::Missed => self.path("end", &shapes::cross(to)),
             End::Lost => self.path("end", &shapes::ring(to, 5.0)),
-            End::Delivered | End::Edge => {}
+            End::Edge => {}
         }
         self.path("hit", &shapes::line(from, to));
     }
 
-    fn arrow(&mut self, from: Point, to: Point, heads: usize) {
-        self.path("line", &shapes::line(from, to));
-        self.path("solid", &shapes::heads(from, to, heads));
-        self.path("hit", &shapes::line(from, to));
+    fn arrow(&mut self, from: Point, to: Point) {
+        self.line(from, to, End::Delivered, false);
     }
 
     fn label(
@@ -326,12 +314,10 @@ impl Picture {
             Sign::Request => self.path("square", &shapes::square(middle)),
             Sign::Answer => {
                 let (y, x) = (at.y, middle.x);
-                self.arrow(Point { x, y: y + 9.0 }, Point { x, y: y - 9.0 }, 1);
+                self.arrow(Point { x, y: y + 9.0 }, Point { x, y: y - 9.0 });
             }
-            Sign::Message | Sign::Typed | Sign::Reply | Sign::ServiceReply => {
-                self.arrow(from, to, 1)
-            }
-            Sign::Duplicate => self.arrow(from, to, 2),
+            Sign::Message | Sign::Typed | Sign::Reply | Sign::ServiceReply => self.arrow(from, to),
+            Sign::Duplicate => self.line(from, to, End::Delivered, true),
             Sign::Outage(_) | Sign::Destroyed => self.outage(sign, from, to),
             Sign::Dropped | Sign::Missed => self.line(from, to, End::Dropped, false),
             Sign::Lost => self.line(from, to, End::Lost, false),

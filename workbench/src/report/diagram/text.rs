@@ -43,14 +43,15 @@ pub fn headline(selection: &Selection) -> Vec<String> {
 /// A short label for a message, such as its type or the broadcast values that it carries.
 ///
 /// A long list of values is abbreviated: `3 5 +4` means 3, 5 and four more. If the diagram is about one broadcast
-/// value, pass it as `value` to keep it visible. For example, `Some(17)` gives `17 +5`.
-pub fn label(message: &DiagramMessage, value: Option<usize>) -> String {
+/// value, such as 17, that value stays visible: `17 +5`.
+pub fn label(message: &DiagramMessage, selection: &Selection) -> String {
     if message.service().is_some() {
         return service_label(message);
     }
     if let Some(content) = &message.content {
         return cut(content, LABEL);
     }
+    let value = selection.message_window.subject.as_ref().and_then(|subject| subject.value);
     let value = value.filter(|value| message.values.contains(value));
     match (message.values.as_slice(), value) {
         ([], _) => message.kind.as_deref().unwrap_or_default().chars().take(LABEL).collect(),

@@ -179,25 +179,23 @@ impl MessageWindow {
             told: vec![BTreeSet::new(); info.nodes.count()],
             ..StateBefore::default()
         };
-        let (messages, left_out, subject, left_out_from) = (vec![], 0, None, None);
-        let (states, held, revealed) = (vec![], vec![], Revealed::new(&info, window.from));
         MessageWindow {
+            revealed: Revealed::new(&info, window.from),
             info,
             window,
             past,
-            messages,
-            left_out,
-            subject,
-            states,
+            messages: vec![],
+            left_out: 0,
+            subject: None,
+            states: vec![],
             conflict: None,
             judgement: None,
             membership: vec![],
             evidence: Evidence::default(),
-            held,
-            revealed,
+            held: vec![],
             limit,
             volume: Volume::default(),
-            left_out_from,
+            left_out_from: None,
         }
     }
 

@@ -82,27 +82,18 @@ pub fn tables(
 
 /// A table with a row for each operation name, such as `read`. It shows the outcomes and the latencies.
 fn by_name(operations: &[ShownOperation]) -> Table {
-    #[derive(Default)]
-    struct Group {
-        outcomes: BTreeMap<&'static str, usize>,
-        latencies: Vec<f64>,
-        count: usize,
-    }
-    let mut groups: BTreeMap<&str, Group> = BTreeMap::new();
+    let mut groups: BTreeMap<&str, Vec<&ShownOperation>> = BTreeMap::new();
     for operation in operations.iter().filter(|operation| !operation.is_nemesis()) {
-        let group = groups.entry(operation.f).or_default();
-        group.count += 1;
-        *group.outcomes.entry(operation.outcome.unwrap_or_default()).or_default() += 1;
-        group.latencies.extend(operation.latency().map(|latency| latency.as_secs_f64() * 1000.0));
+        groups.entry(operation.f).or_default().push(operation);
     }
-    let rows = groups.into_iter().map(|(f, mut group)| {
-        group.latencies.sort_compact_by(f64::total_cmp);
-        let outcome = |name: &str| group.outcomes.get(name).copied().unwrap_or(0).to_string();
-        let latency = |point| {
-            quantile(&group.latencies, point)
-                .map_or("–".to_owned(), |millis| format!("{millis:.2}"))
-        };
-        let mut row = vec![f.to_owned(), group.count.to_string()];
+    let rows = groups.into_iter().map(|(f, group)| {
+        let latencies = group.iter().filter_map(|operation| operation.latency());
+        let mut millis: Vec<_> = latencies.map(|latency| latency.as_secs_f64() * 1000.0).collect();
+        millis.sort_compact_by(f64::total_cmp);
+        let outcome = |name| group.iter().filter(|o| o.outcome == Some(name)).count().to_string();
+        let latency =
+            |point| quantile(&millis, point).map_or("–".to_owned(), |ms| format!("{ms:.2}"));
+        let mut row = vec![f.to_owned(), group.len().to_string()];
         row.extend(["ok", "fail", "info"].map(outcome));
         row.extend([0.5, 0.95, 0.99, 1.0].map(latency));
         row

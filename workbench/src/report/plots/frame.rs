@@ -88,27 +88,12 @@ impl Across<'_> {
         let thin = Duration::from_secs_f64(duration(info) / 200.0);
         let destructions = grouped(&info.outages).filter(|(outage, _)| outage.is_destruction());
         let destructions = destructions.map(|(outage, _)| (outage.from, Some(outage.from + thin)));
+        let shade = |words, colour, spans| Shade { words, colour, spans };
         let mut shades = vec![
-            Shade {
-                words: "network partitioned",
-                colour: colour::AMBER,
-                spans: partitions.collect(),
-            },
-            Shade {
-                words: "nodes down",
-                colour: colour::PURPLE,
-                spans: outages(OutageKind::Killed),
-            },
-            Shade {
-                words: "nodes paused",
-                colour: colour::BLUE,
-                spans: outages(OutageKind::Paused),
-            },
-            Shade {
-                words: "removed nodes destroyed",
-                colour: colour::MUTED,
-                spans: destructions.collect(),
-            },
+            shade("network partitioned", colour::AMBER, partitions.collect()),
+            shade("nodes down", colour::PURPLE, outages(OutageKind::Killed)),
+            shade("nodes paused", colour::BLUE, outages(OutageKind::Paused)),
+            shade("removed nodes destroyed", colour::MUTED, destructions.collect()),
         ];
         shades.retain(|shade| !shade.spans.is_empty());
         shades

@@ -37,28 +37,25 @@ pub fn plot(info: &RunInfo, propagation: &Propagation) -> io::Result<Plot> {
     let mut axis = ticks(slowest * factor);
     let top = end(&axis);
     let lane = top * 1.12;
+    let mut legend = vec![(REACHED, format!("on every node: {}", reached.len()))];
     if !missed.is_empty() {
         axis.push(Tick { at: lane, label: "never".into() });
         axis.push(Tick { at: top * 1.2, label: String::new() });
-    }
-
-    let width = duration(info);
-    let marks = thinned(reached.clone(), width, top);
-    let missed: Vec<_> = missed.into_iter().map(|started| (started, lane)).collect();
-    let mut legend = vec![(REACHED, format!("on every node: {}", reached.len()))];
-    if !missed.is_empty() {
         legend.push((MISSED, format!("never on every node: {}", missed.len())));
     }
-    let all_missed = missed.len();
-    let missed = thinned(missed, width, top);
-    let drawn = marks.len() + missed.len();
-    let content = marks.into_iter().map(|point| Item::Mark(REACHED, point));
-    let content = content.chain(missed.into_iter().map(|point| Item::Mark(MISSED, point)));
-    let mut note = match reached.len() + all_missed {
-        all if all == drawn => {
+
+    let all = reached.len() + missed.len();
+    let missed: Vec<_> = missed.into_iter().map(|started| (started, lane)).collect();
+    let mut content = vec![];
+    for (mark, points) in [(REACHED, reached), (MISSED, missed)] {
+        let points = thinned(points, duration(info), top);
+        content.extend(points.into_iter().map(|point| Item::Mark(mark, point)));
+    }
+    let mut note = match content.len() {
+        drawn if drawn == all => {
             "A mark for each value, above the moment it was broadcast.".to_owned()
         }
-        all => format!(
+        drawn => format!(
             "{all} values in {drawn} marks, above the moments they were broadcast: \
              overlapping values share a mark."
         ),
@@ -73,7 +70,7 @@ pub fn plot(info: &RunInfo, propagation: &Propagation) -> io::Result<Plot> {
         unit,
         ticks: axis,
         legend,
-        content: content.collect(),
+        content,
     };
     Ok(Plot { file: "spread.svg", svg: frame.draw()?, label: frame.title })
 }

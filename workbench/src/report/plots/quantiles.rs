@@ -27,13 +27,10 @@ const INTERVALS: f64 = 30.0;
 pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
     let stretch = round_up(info.end.seconds() / INTERVALS).max(0.1);
     let last = crate::report::traffic::stretches(info.end, stretch) - 1;
-    let mut stretches: Vec<Vec<f64>> = vec![];
+    let mut stretches: Vec<Vec<f64>> = vec![vec![]; last + 1];
     for operation in operations.iter().filter(|operation| !operation.is_nemesis()) {
         let Some(latency) = operation.latency() else { continue };
         let place = last.min((operation.invoked.seconds() / stretch) as usize);
-        if stretches.len() <= place {
-            stretches.resize(place + 1, vec![]);
-        }
         stretches[place].push(latency.as_secs_f64() * 1000.0);
     }
     stretches.iter_mut().for_each(|latencies| latencies.sort_compact_by(f64::total_cmp));

@@ -258,15 +258,10 @@ impl TraceOutage {
     }
 }
 
+#[derive(Default)]
 struct NumberedRows<T> {
     rows: Vec<T>,
     places: BTreeMap<T, usize>,
-}
-
-impl<T> Default for NumberedRows<T> {
-    fn default() -> NumberedRows<T> {
-        NumberedRows { rows: vec![], places: BTreeMap::new() }
-    }
 }
 
 impl<T: Clone + Ord> NumberedRows<T> {
