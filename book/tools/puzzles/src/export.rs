@@ -14,7 +14,7 @@ use book_puzzles::Puzzle;
 use world::error::Error;
 
 use crate::pages::PuzzleBox;
-use crate::site::{self, Backend};
+use crate::site;
 
 const FOLDER: &str = "play";
 
@@ -30,7 +30,7 @@ pub fn export(puzzles: &[Puzzle], simulator: &Path, book: &Path) -> Result<(), E
     edit(&book.join("puzzles.html"), |page| Ok(puzzles.iter().fold(page, add_link_to_table)))?;
 
     let folder = book.join(FOLDER);
-    for (address, file) in site::files(puzzles, Backend::Browser)? {
+    for (address, file) in site::files(puzzles, None)? {
         let index = if address.ends_with('/') { "index.html" } else { "" };
         write(&folder.join(format!(".{address}{index}")), file.bytes)?;
     }

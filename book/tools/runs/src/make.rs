@@ -83,28 +83,24 @@ impl Make {
     ///
     /// Panics if the flags are invalid. Only tests call this.
     pub fn prints(&self, program: &Program, stage: &str) -> String {
-        let options = self.options(stage);
-        match (self.seed, self.seeds) {
-            (Some(seed), None) => match judge_run(program.clone(), &options, seed) {
+        let (options, seed) = (self.options(stage), self.seed());
+        let Some(seeds) = self.seeds else {
+            return match judge_run(program.clone(), &options, seed) {
                 Ok(judged) => judged.printed().trim_start_matches('\n').to_owned(),
                 Err(error) => printed_without_verdict(&error, seed),
-            },
-            (first, seeds) => {
-                let first = first.unwrap_or(1);
-                let mut tally = Tally::default();
-                (first..first + seeds.unwrap_or_default())
-                    .for_each(|seed| tally.add(judge_seed(program, &options, seed)));
-                if let Some(seed) = tally.first_failing()
-                    && let Ok(shrunk) = shrink_briefly(program, &options, seed, || true)
-                    && let Ok(small) = shrunk.options(&options, seed)
-                    && let Ok(run) = judge_run(program.clone(), &small, shrunk.case.seed)
-                    && let Some(smallest) = shrunk.summed_up(&run)
-                {
-                    tally.add_smallest(smallest);
-                }
-                tally.summary(|seed| options.reproduce(seed))
-            }
+            };
+        };
+        let mut tally = Tally::default();
+        (seed..seed + seeds).for_each(|seed| tally.add(judge_seed(program, &options, seed)));
+        if let Some(seed) = tally.first_failing()
+            && let Ok(shrunk) = shrink_briefly(program, &options, seed, || true)
+            && let Ok(small) = shrunk.options(&options, seed)
+            && let Ok(run) = judge_run(program.clone(), &small, shrunk.case.seed)
+            && let Some(smallest) = shrunk.summed_up(&run)
+        {
+            tally.add_smallest(smallest);
         }
+        tally.summary(|seed| options.reproduce(seed))
     }
 
     /// Returns the stdout of `make compare`, without the leading empty line. The argument `from` is the baseline, given

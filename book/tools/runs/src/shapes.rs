@@ -43,15 +43,13 @@ pub fn words(nodes: usize, seed: u64) -> String {
 
 /// Draws the shapes as an SVG. There are two per row, so that the picture fits on a phone.
 pub fn svg(nodes: usize, seed: u64) -> String {
+    let (width, height) = (WIDTH * 2.0, HEIGHT * 2.0);
     let mut svg = format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {} {}\" \
-         width=\"{}\" font-family=\"sans-serif\" font-size=\"12\" text-anchor=\"middle\" \
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" \
+         width=\"{width}\" font-family=\"sans-serif\" font-size=\"12\" text-anchor=\"middle\" \
          fill=\"currentColor\" stroke=\"none\" role=\"img\" \
          aria-label=\"Which of {nodes} nodes reach each other, in each shape of a partition\">\
-         <style>{COLOURS}</style>",
-        WIDTH * 2.0,
-        HEIGHT * 2.0,
-        WIDTH * 2.0
+         <style>{COLOURS}</style>"
     );
     for (place, partition) in partitions(nodes, seed).enumerate() {
         let (left, top) = (WIDTH * (place % 2) as f64, HEIGHT * (place / 2) as f64);
@@ -95,11 +93,6 @@ fn draw(svg: &mut String, partition: &Partition) {
             y + 4.0
         );
     }
-    let _ = write!(
-        svg,
-        "<text x=\"{}\" y=\"{}\">{}</text>",
-        WIDTH / 2.0,
-        HEIGHT - 12.0,
-        partition.shape.name()
-    );
+    let (x, y) = (WIDTH / 2.0, HEIGHT - 12.0);
+    let _ = write!(svg, "<text x=\"{x}\" y=\"{y}\">{}</text>", partition.shape.name());
 }

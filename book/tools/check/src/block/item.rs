@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use proc_macro2::Span;
 use syn::spanned::Spanned;
-use syn::{ImplItem, Item, TraitItem, Type};
+use syn::{ImplItem, Item, ItemMacro, TraitItem, Type};
 
 /// The lines of the item `name` in the Rust file `source`, with its doc comment and attributes.
 ///
@@ -56,11 +56,7 @@ fn collect(items: &[Item], named: &mut Vec<Named>) {
             Item::Static(item) => name(item.ident.to_string()),
             Item::Struct(item) => name(item.ident.to_string()),
             Item::Type(item) => name(item.ident.to_string()),
-            Item::Macro(item) => {
-                if let Some(ident) = &item.ident {
-                    name(ident.to_string());
-                }
-            }
+            Item::Macro(ItemMacro { ident: Some(ident), .. }) => name(ident.to_string()),
             Item::Mod(item) => {
                 name(item.ident.to_string());
                 if let Some((_, items)) = &item.content {

@@ -20,14 +20,12 @@ pub fn is_kept(mark: &Mark) -> bool {
 
 /// Generates the block for a mark on `page`. `made` is what a test produced: an output, a picture or a recorded run.
 pub fn of_test(mark: &Mark, page: &str, made: &str) -> Result<String, Fault> {
-    without_callouts(
-        mark,
-        match mark.kind.as_str() {
-            "picture" => picture::picture(mark, page, made),
-            "replay" | "lab" => replay::replay(mark),
-            _ => output::output(mark, made),
-        },
-    )
+    let block = match mark.kind.as_str() {
+        "picture" => picture::picture(mark, page, made),
+        "replay" | "lab" => replay::replay(mark),
+        _ => output::output(mark, made),
+    };
+    without_callouts(mark, block)
 }
 
 /// The path and contents of the separate file that a mark's block needs, if any: a picture or a recorded run.

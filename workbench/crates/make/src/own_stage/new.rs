@@ -32,13 +32,11 @@ impl NewStage<'_> {
     pub fn create(&self, workspace: &Workspace) -> Result<String, MakeError> {
         let from = self.from.filter(|from| *from != STARTER);
         let solution = from.map(|name| workspace.solution(name)).transpose()?.flatten();
-        let (from, challenge) = match &solution {
-            Some(solution) if from == Some(self.challenge) => {
-                (Some(&*solution.name), &*solution.challenge)
-            }
-            Some(solution) => (Some(&*solution.name), self.challenge),
-            None => (from, self.challenge),
+        let challenge = match &solution {
+            Some(solution) if from == Some(self.challenge) => &*solution.challenge,
+            _ => self.challenge,
         };
+        let from = solution.as_ref().map(|solution| &*solution.name).or(from);
         let (stage, solution) = (NewStage { from, challenge, ..*self }, solution.as_ref());
         stage.check(workspace, solution)?;
         stage.copy(workspace, solution).inspect_err(|_| {
@@ -165,11 +163,8 @@ impl NewStage<'_> {
 pub(crate) fn files(folder: &Path) -> Result<Vec<PathBuf>, MakeError> {
     let mut files = vec![];
     let mut entries: Vec<_> = match fs::read_dir(folder) {
-        Ok(entries) => {
-            entries.collect::<io::Result<_>>().map_err(MakeError::path("read", folder))?
-        }
         Err(error) if error.kind() == io::ErrorKind::NotFound => vec![],
-        Err(error) => return Err(MakeError::path("read", folder)(error)),
+        entries => entries.and_then(Iterator::collect).map_err(MakeError::path("read", folder))?,
     };
     entries.retain(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."));
     for entry in entries {

@@ -37,7 +37,7 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
         Goal::Run if make.is_for_maelstrom()? => start(maelstrom::run(make)?),
         Goal::Run => start(runs::run(make)?),
         Goal::Sweep if has_bin => start(processes::sweep(make)?),
-        Goal::Shrink if has_bin => start(processes::shrink(make)?),
+        Goal::Shrink if has_bin => start(processes::search(make, &["shrink"])?),
         Goal::Watch if has_bin => start(processes::watch(make)?),
         Goal::Lab if puzzles::are_requested(make.asked) => start(puzzles::serve(make)?),
         Goal::Simulate => start(runs::simulate(make, &["test"], Profile::Dev)?),

@@ -13,11 +13,7 @@ pub(super) fn sweep(make: &Context) -> Result<Command, MakeError> {
     search(make, &["sweep"].into_iter().chain(seeds(make.asked)).collect::<Vec<_>>())
 }
 
-pub(super) fn shrink(make: &Context) -> Result<Command, MakeError> {
-    search(make, &["shrink"])
-}
-
-fn search(make: &Context, words: &[&str]) -> Result<Command, MakeError> {
+pub(super) fn search(make: &Context, words: &[&str]) -> Result<Command, MakeError> {
     let (flags, single_run) = (scenario_or_challenge(make)?, single_run(make, make.asked)?);
     let mut command = with_program(make, words, &flags)?;
     command.args(flags).args(last_flags(make, &single_run));

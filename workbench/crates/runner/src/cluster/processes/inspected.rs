@@ -8,14 +8,8 @@ use tokio::io::{AsyncRead, ReadBuf};
 
 /// Calls a function with each chunk of bytes that is read. At the end of the stream, calls it with an empty slice.
 pub struct Inspected<R, F> {
-    stream: R,
-    inspect: F,
-}
-
-impl<R, F: FnMut(&[u8])> Inspected<R, F> {
-    pub fn new(stream: R, inspect: F) -> Inspected<R, F> {
-        Inspected { stream, inspect }
-    }
+    pub stream: R,
+    pub inspect: F,
 }
 
 impl<R: AsyncRead + Unpin, F: FnMut(&[u8]) + Unpin> AsyncRead for Inspected<R, F> {

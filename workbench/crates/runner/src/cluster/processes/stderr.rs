@@ -44,7 +44,8 @@ impl StderrLog {
         is_killed: Arc<AtomicBool>,
     ) {
         let StderrLog { node, incarnation, file, console, claims, activity, is_run_over } = self;
-        let mut lines = Lines::new(Inspected::new(stderr, copy_to(file, is_run_over)));
+        let inspect = copy_to(file, is_run_over);
+        let mut lines = Lines::new(Inspected { stream: stderr, inspect });
         while let Ok(Some((line, length))) = lines.next().await {
             let excerpt = excerpt_of(&without_colours(line), length);
             recent_lines.push(excerpt.clone());

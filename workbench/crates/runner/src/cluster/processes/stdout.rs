@@ -22,8 +22,8 @@ pub async fn read_stdout(
     recent_lines: RecentLines,
     events: Sender,
 ) {
-    let watched = recent_lines.clone();
-    let mut lines = Lines::new(Inspected::new(stdout, move |bytes| watched.watch(bytes)));
+    let inspect = |bytes: &[u8]| recent_lines.watch(bytes);
+    let mut lines = Lines::new(Inspected { stream: stdout, inspect });
     while let Ok(Some((line, length))) = lines.next().await {
         let text = excerpt_of(&without_colours(line), length);
         recent_lines.push(text.clone());
