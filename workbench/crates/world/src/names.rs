@@ -1,7 +1,7 @@
 //! The names of a run's nodes: `n0`, `n1`, …, or those given on the command line.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Index;
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
 use serde::{Deserialize, Serialize, Serializer};
 
-use crate::compact::{CollectCompact, SortCompact};
+use crate::compact::CollectCompact;
 use crate::endpoint::Endpoint;
 use crate::service::Service;
 
@@ -119,13 +119,10 @@ impl TryFrom<Vec<String>> for NodeNames {
             return Err(format!("a cluster has 1 to {MAX_NODES} nodes, not {}", names.len()));
         }
         names.iter().try_for_each(|name| check(name))?;
-        let count = names.len();
         let nodes = NodeNames::of(names);
         // Names that differ only in case would share a log file on some file systems.
-        let mut lower: Vec<String> = nodes.iter().map(str::to_ascii_lowercase).collect();
-        lower.sort_compact();
-        lower.dedup();
-        if lower.len() < count {
+        let lower: BTreeSet<String> = nodes.iter().map(str::to_ascii_lowercase).collect_compact();
+        if lower.len() < nodes.count() {
             return Err("two nodes have the same name (names are case-insensitive)".into());
         }
         Ok(nodes)

@@ -19,8 +19,8 @@ use clap::ValueEnum;
 use rand::RngExt;
 use rand::seq::SliceRandom;
 
-use super::generator::{Assignment, ScheduledOperation};
-use super::liveness::PROBE_INTERVAL;
+use super::generator::ScheduledOperation;
+use super::liveness::{PROBE_INTERVAL, probes_in_turn, schedule, spaced};
 use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::network::partition::Partition;
@@ -116,25 +116,13 @@ impl DowntimeCheck {
         history: &History,
     ) -> Vec<ScheduledOperation> {
         let nodes = self.possible_leaders();
-        let spaced = |start: Time, gap: Duration| {
-            let offsets = (0..).map(move |number| gap * number);
-            offsets.take_while(|offset| *offset < self.period).map(move |offset| start + offset)
-        };
         let count = nodes.len() as u64;
         let millis = (PROBE_INTERVAL.as_millis() as u64).div_ceil(count);
         // Probe more often if necessary, so that the gap between a node's probes doesn't exceed the allowed downtime.
         let short_gap = Duration::from_millis(millis.min(self.max_millis / count).max(1));
-        let times = spaced(failed, PROBE_INTERVAL).chain(spaced(failed + self.period, short_gap));
-        let schedule = |(number, time)| {
-            let (round, position) = (number / nodes.len(), number % nodes.len());
-            let request = session.probe(history, number, round + position)?;
-            Some(ScheduledOperation {
-                time,
-                assignment: Assignment::Node(nodes[position]),
-                request,
-            })
-        };
-        times.enumerate().filter_map(schedule).collect()
+        let recovery = spaced(failed, PROBE_INTERVAL, self.period);
+        let measurement = spaced(failed + self.period, short_gap, self.period);
+        schedule(probes_in_turn(&nodes, recovery.chain(measurement)), session, history)
     }
 
     /// The nodes that are connected to a quorum. Usually these are just the majority's nodes. The exception is a

@@ -111,40 +111,22 @@ impl LivenessCheck {
         main_phase: &History,
     ) -> Vec<ScheduledOperation> {
         let probes = match self.solo {
-            Some(node) => self.solo_probes(node),
-            None => self.majority_probes(),
+            Some(node) => self.solo_probes(start, node),
+            None => probes_in_turn(&self.majority, spaced(start, PROBE_INTERVAL, self.limit)),
         };
-        let schedule = |(number, Probe { after, node, turn })| {
-            let request = session.probe(main_phase, number, turn)?;
-            Some(ScheduledOperation {
-                time: start + after,
-                assignment: Assignment::Node(node),
-                request,
-            })
-        };
-        probes.into_iter().enumerate().filter_map(schedule).collect()
+        schedule(probes, session, main_phase)
     }
 
-    fn majority_probes(&self) -> Vec<Probe> {
-        let count = self.limit.as_nanos().div_ceil(PROBE_INTERVAL.as_nanos()) as usize;
-        let probe = |number: usize| {
-            let (round, position) = (number / self.majority.len(), number % self.majority.len());
-            let after = PROBE_INTERVAL * number as u32;
-            Probe { after, node: self.majority[position], turn: round + position }
-        };
-        (0..count).map(probe).collect()
-    }
-
-    fn solo_probes(&self, node: usize) -> Vec<Probe> {
+    fn solo_probes(&self, start: Time, node: usize) -> Vec<Probe> {
         let alone = (0..SOLO_PROBES).map(|number| Probe {
-            after: self.limit / SOLO_PROBES * number,
+            time: start + self.limit / SOLO_PROBES * number,
             node,
             turn: number as usize,
         });
         let peers = || self.majority.iter().copied().filter(|peer| *peer != node);
         let turns = (0..PEER_PROBES).flat_map(|turn| peers().map(move |peer| (peer, turn)));
         let afterwards = (0..).zip(turns).map(|(number, (node, turn))| Probe {
-            after: self.limit + PROBE_INTERVAL * number,
+            time: start + self.limit + PROBE_INTERVAL * number,
             node,
             turn,
         });
@@ -152,9 +134,36 @@ impl LivenessCheck {
     }
 }
 
-/// A planned probe. `after` is the time since the start of the check, and `turn` selects the kind of operation.
-struct Probe {
-    after: Duration,
+/// A planned probe. `turn` selects the kind of operation.
+pub(super) struct Probe {
+    time: Time,
     node: usize,
     turn: usize,
+}
+
+/// Times that are `gap` apart, from `start` until just before `start + length`.
+pub(super) fn spaced(start: Time, gap: Duration, length: Duration) -> impl Iterator<Item = Time> {
+    let offsets = (0_u32..).map(move |number| gap * number);
+    offsets.take_while(move |offset| *offset < length).map(move |offset| start + offset)
+}
+
+/// Plans one probe for each of the `times`, and assigns the probes to `nodes` in turn.
+pub(super) fn probes_in_turn(nodes: &[usize], times: impl Iterator<Item = Time>) -> Vec<Probe> {
+    let probe = |(number, time): (usize, Time)| {
+        let (round, position) = (number / nodes.len(), number % nodes.len());
+        Probe { time, node: nodes[position], turn: round + position }
+    };
+    times.enumerate().map(probe).collect()
+}
+
+pub(super) fn schedule(
+    probes: Vec<Probe>,
+    session: &dyn Session,
+    history: &History,
+) -> Vec<ScheduledOperation> {
+    let operation = |(number, Probe { time, node, turn })| {
+        let request = session.probe(history, number, turn)?;
+        Some(ScheduledOperation { time, assignment: Assignment::Node(node), request })
+    };
+    probes.into_iter().enumerate().filter_map(operation).collect()
 }

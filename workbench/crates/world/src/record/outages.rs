@@ -215,11 +215,8 @@ pub fn changes(outages: &[Outage]) -> Vec<(Time, String)> {
             OutageKind::Killed => (Verb::Kill, Verb::Start),
             OutageKind::Paused => (Verb::Pause, Verb::Resume),
         };
-        changes.push((
-            *from,
-            if outage.is_destruction() { outage.state() } else { begin.done() },
-            node,
-        ));
+        let done = if outage.is_destruction() { outage.state() } else { begin.done() };
+        changes.push((*from, done, node));
         let is_back =
             |at: &Time| end == Verb::Start || kill_between(outages, node, *at, *at).is_none();
         changes.extend(until.filter(is_back).map(|until| (until, end.done(), node.as_str())));

@@ -63,8 +63,7 @@ pub(super) struct Planner {
     order: Vec<usize>,
     now: Time,
     end: Time,
-    steps: Vec<Step>,
-    holds: Vec<Hold>,
+    steps: Vec<TimedStep>,
     partitions: usize,
     key: i64,
     /// The value of the next write, and the amount to add to that value after each write.
@@ -83,20 +82,16 @@ impl Planner {
             now: Time::ZERO,
             end: Time::ZERO + draw.time_limit,
             steps: vec![],
-            holds: vec![],
             partitions: 0,
             key: -1,
             values: (1, 1),
         }
     }
 
-    /// Returns the scenario. Keeps only the steps that start before the time limit, and the holds that end before it.
+    /// Returns the scenario. Keeps only the steps that end before the time limit.
     pub fn finish(mut self) -> Scenario {
-        self.steps.retain(|step| step.at < self.end);
-        self.holds.retain(|hold| hold.until < self.end);
-        let steps = self.steps.into_iter().map(TimedStep::Action);
-        let timeline = steps.chain(self.holds.into_iter().map(TimedStep::Hold));
-        Scenario { time_limit: Some(self.end), ..Scenario::from_timeline(timeline) }
+        self.steps.retain(|step| step.until() < self.end);
+        Scenario { time_limit: Some(self.end), ..Scenario::from_timeline(self.steps) }
     }
 
     /// Chooses new groups and a new key. In half of the rounds, the written values count down. If they always counted
@@ -173,7 +168,7 @@ impl Planner {
     }
 
     fn push(&mut self, action: Action) {
-        self.steps.push(Step { at: self.now, action });
+        self.steps.push(TimedStep::Action(Step { at: self.now, action }));
     }
 
     /// Starts a partition in which the first group of each pair can't reach the second.
@@ -203,7 +198,7 @@ impl Planner {
         let hold = |link| Hold::new(link, sent.start, release).only_sent_before(sent.end);
         let holds: Vec<Hold> =
             self.links(from, to).filter(|_| !sent.is_empty()).map(hold).collect();
-        self.holds.extend(holds);
+        self.steps.extend(holds.into_iter().map(TimedStep::Hold));
     }
 
     /// Kills the nodes of `groups`, starts them again, and waits long enough for them to receive `init`.

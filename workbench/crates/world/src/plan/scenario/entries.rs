@@ -26,17 +26,12 @@ pub struct Entries<'a> {
 impl<'a> Entries<'a> {
     /// Reads `item` as a table. `what` is the table's name in error messages, such as "a step".
     pub fn of(item: &'a Item<'a>, what: &'static str) -> Result<Entries<'a>, Mistake> {
-        match item.get_ref() {
-            DeValue::Table(table) => {
-                let left =
-                    table.iter().map(|(key, value)| (&**key.get_ref(), value)).collect_compact();
-                Ok(Entries { item, what, left })
-            }
-            other => {
-                let what = format!("{what} must be a table in braces, not {}", kind(other));
-                Err(Mistake::new(item.span(), what))
-            }
-        }
+        let DeValue::Table(table) = item.get_ref() else {
+            let what = format!("{what} must be a table in braces, not {}", kind(item.get_ref()));
+            return Err(Mistake::new(item.span(), what));
+        };
+        let left = table.iter().map(|(key, value)| (&**key.get_ref(), value)).collect_compact();
+        Ok(Entries { item, what, left })
     }
 
     pub fn span(&self) -> Range<usize> {
@@ -68,13 +63,9 @@ impl<'a> Entries<'a> {
 
     /// Fails if any entries are left. `all` lists the valid keys, for the error.
     pub fn end(self, all: &str) -> Result<(), Mistake> {
-        match self.left.first_key_value() {
-            None => Ok(()),
-            Some((key, item)) => {
-                let what = format!("`{key}` is not allowed here: {} takes {all}", self.what);
-                Err(Mistake::new(item.span(), what))
-            }
-        }
+        let Some((key, item)) = self.left.first_key_value() else { return Ok(()) };
+        let what = format!("`{key}` is not allowed here: {} takes {all}", self.what);
+        Err(Mistake::new(item.span(), what))
     }
 }
 

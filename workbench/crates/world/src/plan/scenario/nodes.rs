@@ -86,19 +86,13 @@ impl Reader<'_> {
                     pairs.push((from, to));
                     pairs.extend(both.then_some((to, from)));
                 }
-                None => self.sides(key, text, item, &mut pairs)?,
+                None => pairs.extend(self.sides(key, text, item)?),
             }
         }
         Ok(pairs.into_iter().filter(|(from, to)| from != to).collect_compact())
     }
 
-    fn sides(
-        &self,
-        key: &str,
-        text: &str,
-        item: &Item,
-        pairs: &mut Vec<(usize, usize)>,
-    ) -> Result<(), Mistake> {
+    fn sides(&self, key: &str, text: &str, item: &Item) -> Result<Vec<(usize, usize)>, Mistake> {
         const OTHERS: &str = "others";
         let comma = || {
             let what = format!(
@@ -141,10 +135,11 @@ impl Reader<'_> {
             }
         }
         let side = |node: usize| side_of[node].or(others);
+        let mut pairs = vec![];
         for from in 0..nodes.count() {
             let apart = (0..nodes.count()).filter(|&to| side(from) != side(to));
             pairs.extend(apart.map(|to| (from, to)));
         }
-        Ok(())
+        Ok(pairs)
     }
 }

@@ -296,19 +296,15 @@ impl Reader<'_> {
             let what = format!("the last step is at {last}, so it would never happen");
             return Err(Mistake::new(item.span(), what));
         }
-        let final_keys = file.get("final-read").or(file.get("final-order"));
-        if let Some(item) = final_keys {
-            let workload = self.workload.name();
-            if self.session.final_operations().is_none() {
-                let what = format!("{workload} has no final read: remove this key");
-                return Err(Mistake::new(item.span(), what));
-            }
-            if scenario.final_time.is_some_and(|time| time < end) {
-                let what = format!(
-                    "the main phase lasts until {end}, and the final read must come after it"
-                );
-                return Err(Mistake::new(item.span(), what));
-            }
+        let Some(item) = file.get("final-read").or(file.get("final-order")) else { return Ok(()) };
+        if self.session.final_operations().is_none() {
+            let what = format!("{} has no final read: remove this key", self.workload.name());
+            return Err(Mistake::new(item.span(), what));
+        }
+        if scenario.final_time.is_some_and(|time| time < end) {
+            let what =
+                format!("the main phase lasts until {end}, and the final read must come after it");
+            return Err(Mistake::new(item.span(), what));
         }
         Ok(())
     }

@@ -51,14 +51,11 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
 }
 
 pub fn parse(text: &str) -> Result<DeTable<'_>, Mistake> {
-    match DeTable::parse(text) {
-        Ok(table) => Ok(table.into_inner()),
-        Err(error) => {
-            let place = error.span().unwrap_or_default();
-            let why = typographic(text, &place).unwrap_or_else(|| error.message().to_owned());
-            Err(Mistake::new(place, format!("this is not valid TOML: {why}")))
-        }
-    }
+    DeTable::parse(text).map(toml::Spanned::into_inner).map_err(|error| {
+        let place = error.span().unwrap_or_default();
+        let why = typographic(text, &place).unwrap_or_else(|| error.message().to_owned());
+        Mistake::new(place, format!("this is not valid TOML: {why}"))
+    })
 }
 
 /// Web pages and word processors replace some ASCII characters with lookalikes. Each entry has a group of lookalikes,

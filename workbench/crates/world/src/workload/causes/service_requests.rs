@@ -76,22 +76,17 @@ pub fn read(
                     .or_default()
                     .push_back((requests.len(), message.body.to_owned()));
             }
-            let node = nodes[node].to_owned();
-            let key = (service.name().to_owned(), JsonValue::of(field(&body, "key")));
-            let (sent, at) = (message.sent, message.delivered().unwrap_or(message.sent));
-            let (replied, done, value) = (None, Done::Nothing, None);
-            let (id, expected) = (message.id, body.get("from").map(JsonValue::of));
             requests.push(ServiceRequest {
-                id,
-                node,
-                key,
-                sent,
-                at,
-                replied,
+                id: message.id,
+                node: nodes[node].to_owned(),
+                key: (service.name().to_owned(), JsonValue::of(field(&body, "key"))),
+                sent: message.sent,
+                at: message.delivered().unwrap_or(message.sent),
+                replied: None,
                 reply_position: 0,
-                done,
-                value,
-                expected,
+                done: Done::Nothing,
+                value: None,
+                expected: body.get("from").map(JsonValue::of),
             });
         }
         // If a reply was duplicated, use only its first copy.
