@@ -110,22 +110,19 @@ impl Converter {
         // Fall back to a single node if the names are rejected, for example because there are too many.
         let nodes = NodeNames::try_from(Vec::from_iter(names))
             .or_else(|_| NodeNames::try_from(vec!["server".to_owned()]))?;
-        let notes = [
-            (
-                !survey.has_invocations,
-                "The history has no invocations, so all operations count as concurrent.",
-            ),
-            (
-                survey.has_untimed,
+        let mut notes = vec![];
+        if !survey.has_invocations {
+            notes.push("The history has no invocations, so all operations count as concurrent.");
+        }
+        if survey.has_untimed {
+            notes.push(
                 "The history has no times, so its events are shown one second apart, from 0 s.",
-            ),
-            (survey.has_unkeyed, "The history has one register, which is shown as key 0."),
-        ];
-        let notes = notes
-            .into_iter()
-            .filter(|(applies, _)| *applies)
-            .map(|(_, note)| note.to_owned())
-            .collect();
+            );
+        }
+        if survey.has_unkeyed {
+            notes.push("The history has one register, which is shown as key 0.");
+        }
+        let notes = notes.into_iter().map(str::to_owned).collect();
         let imported = ImportedHistory { workload, nodes, history: History::new(), notes };
         let (open, written, postponed, keys) = Default::default();
         Ok(Converter { survey, imported, open, written, postponed, keys, events: 0 })

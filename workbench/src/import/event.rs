@@ -50,15 +50,8 @@ impl ForeignEvent {
             other => other.to_string(),
         };
         let (time, node) = (field("time").as_i64(), field("node").as_str().map(str::to_owned));
-        Ok(Some(ForeignEvent {
-            process,
-            kind,
-            f,
-            value: field("value").clone(),
-            time,
-            node,
-            error,
-        }))
+        let value = field("value").clone();
+        Ok(Some(ForeignEvent { process, kind, f, value, time, node, error }))
     }
 }
 

@@ -194,15 +194,13 @@ fn replies(run: &FinishedRun) -> Vec<LabReply> {
             Some(event) if event.value == invoked.value && !asked.contains("null") => "ok".into(),
             Some(event) => words(event),
         };
-        let node = nodes[operation.node].to_owned();
-        let has_failed = completed.is_some_and(|event| event.failure.is_some());
         LabReply {
             at: invoked.time.seconds(),
             until: completed.map(|event| event.time.seconds()),
-            node,
+            node: nodes[operation.node].to_owned(),
             asked,
             told,
-            has_failed,
+            has_failed: completed.is_some_and(|event| event.failure.is_some()),
             is_final: invoked.is_final,
         }
     });

@@ -85,8 +85,12 @@ impl Options {
 
     /// Gives most seeds only three nodes, because a small cluster needs fewer coincidences to trigger a bug.
     fn draw_nodes(&mut self, rng: &mut StdRng) {
-        let with_spares = self.draw_node_count_with_spares(rng);
-        self.limit_nodes(with_spares.unwrap_or_else(|| pick(&[3, 3, self.nodes.count()], rng)));
+        let counts = match self.added().initial_members {
+            // Prefer small clusters here too, so that fewer faults are wasted on spares.
+            Some(initial) => [initial + 2, 2 * initial, self.nodes.count()],
+            None => [3, 3, self.nodes.count()],
+        };
+        self.limit_nodes(pick(&counts, rng));
     }
 
     /// Keeps only the first `count` nodes, unless `--nodes` or `--node-count` comes after `--draw`.

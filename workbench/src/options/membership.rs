@@ -1,6 +1,5 @@
 //! `--initial-members`: a cluster whose members change.
 
-use rand::rngs::StdRng;
 use world::error::Error;
 use world::plan::reconfigurations::reconfigurations;
 use world::plan::scenario::Scenario;
@@ -8,7 +7,6 @@ use world::plan::{Draw, Plan};
 use world::text::counted;
 use world::time::Time;
 
-use super::sample::pick;
 use super::{Drawing, Options};
 
 impl Options {
@@ -28,12 +26,6 @@ impl Options {
     ) -> Plan {
         let Some(initial) = self.added().initial_members else { return plan };
         plan.with_reconfigurations(reconfigurations(draw, initial, faults, self.latency, seed))
-    }
-
-    /// Chooses the number of nodes for `--churn`. Prefers small clusters, so that fewer faults are wasted on spares.
-    pub(super) fn draw_node_count_with_spares(&self, rng: &mut StdRng) -> Option<usize> {
-        let initial = self.added().initial_members?;
-        Some(pick(&[initial + 2, 2 * initial, self.nodes.count()], rng))
     }
 
     pub(super) fn check_membership(&self, scenario: Option<&Scenario>) -> Result<(), Error> {

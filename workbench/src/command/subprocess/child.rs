@@ -44,19 +44,11 @@ pub async fn run(command: &mut Command) -> Result<Finished, Error> {
 
 /// Like [`run`], and writes `input` to the program's stdin.
 pub async fn run_with_input(command: &mut Command, input: &[u8]) -> Result<Finished, Error> {
-    run_to_string(command, input, |_| {}, pending()).await
+    run_observed(command, input, |_| {}, pending()).await
 }
 
-/// Like [`run`], but passes each line of stderr to `on_stderr`. When `interrupt` completes, the program gets SIGINT.
+/// Like [`run_with_input`], but passes each line of stderr to `on_stderr`. Sends SIGINT when `interrupt` completes.
 pub async fn run_observed(
-    command: &mut Command,
-    on_stderr: impl FnMut(&str),
-    interrupt: impl Future<Output = ()>,
-) -> Result<Finished, Error> {
-    run_to_string(command, &[], on_stderr, interrupt).await
-}
-
-async fn run_to_string(
     command: &mut Command,
     input: &[u8],
     on_stderr: impl FnMut(&str),

@@ -172,10 +172,8 @@ impl WatchArguments {
         let challenge = self.challenge.clone().or_else(|| (!has_flags).then(|| stage.clone()));
         let curriculum =
             Curriculum { stage: Some(stage.clone()), challenge, flags, draws: self.draw };
-        Ok((
-            WatchSubject::Stage(StageProgram::of(stage.clone(), self.simulate.clone())),
-            curriculum,
-        ))
+        let program = StageProgram::of(stage.clone(), self.simulate.clone());
+        Ok((WatchSubject::Stage(program), curriculum))
     }
 
     fn of_program(&self, program: &Path) -> Result<(WatchSubject, Curriculum), Error> {
@@ -199,12 +197,10 @@ impl WatchArguments {
         }
         let arguments = [&self.words[..], &self.watch.arguments, &self.rest].concat();
         let node = NodeCommand { file: program.to_owned(), arguments };
+        let program = WatchedProgram::new(node, self.watch.paths.clone())?;
         let challenge = self.challenge.clone();
         let curriculum = Curriculum { stage: None, challenge, flags, draws };
-        Ok((
-            WatchSubject::Program(WatchedProgram::new(node, self.watch.paths.clone())?),
-            curriculum,
-        ))
+        Ok((WatchSubject::Program(program), curriculum))
     }
 }
 

@@ -202,10 +202,8 @@ impl<O: Observer> Round<'_, O> {
             }
             _ => self.rerun(failing.seed, Some(failing)).await?,
         };
-        outcome.text += &format!(
-            "\n{}",
-            wrap("", "", &format!("No smallest run: {}", why_whole.unwrap_or_default()))
-        );
+        let note = format!("No smallest run: {}", why_whole.unwrap_or_default());
+        outcome.text += &format!("\n{}", wrap("", "", &note));
         Ok(RoundOutcome { headline: failing.headline(), ..outcome })
     }
 
@@ -217,7 +215,8 @@ impl<O: Observer> Round<'_, O> {
         };
         let mut command = self.subject.command("shrink", &self.flags_of_run(seed));
         self.interruption.set_shrinking(true);
-        let finished = child::run_observed(&mut command, show, self.interruption.requested()).await;
+        let finished =
+            child::run_observed(&mut command, &[], show, self.interruption.requested()).await;
         self.interruption.set_shrinking(false);
         match finished? {
             finished if self.interruption.is_requested() && finished.stdout.is_empty() => {
@@ -298,12 +297,8 @@ impl<O: Observer> Round<'_, O> {
     /// An outcome with the latest run's report. The caller adds the headline.
     fn read_run(&self, kind: RoundKind, text: String) -> Result<RoundOutcome, Error> {
         let path = self.subject.store().join("latest").join(REPORT);
-        let report = path
-            .exists()
-            .then(|| fs::read(&path))
-            .transpose()
-            .map_err(Error::path("read", &path))?;
-        Ok(RoundOutcome { report, ..RoundOutcome::of(kind, "", text) })
+        let report = path.exists().then(|| fs::read(&path).map_err(Error::path("read", &path)));
+        Ok(RoundOutcome { report: report.transpose()?, ..RoundOutcome::of(kind, "", text) })
     }
 
     /// The flags for running `seed` with `test` or `shrink`. They also set the folder in which the run is stored.
