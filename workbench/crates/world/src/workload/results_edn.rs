@@ -29,9 +29,8 @@ impl Results {
         .filter(|(_, of_nodes)| !of_nodes.is_empty())
         .map(|(key, of_nodes)| (key, invalid_output(of_nodes)));
         let targets = (!self.targets.is_empty()).then(|| ("targets", targets(&self.targets)));
-        let valid = ("valid?", Edn::from(self.verdict));
         let ours = self.workload.more_edn().into_iter().chain(targets).chain(invalid_output);
-        Edn::map(checks.into_iter().chain(ours).chain([valid]))
+        Edn::map(checks).with(ours).with([("valid?", Edn::from(self.verdict))])
     }
 }
 
@@ -52,13 +51,12 @@ fn exceptions(exceptions: &[Exception]) -> Edn {
         ])
     });
     let list = (!exceptions.is_empty()).then(|| ("exceptions", Edn::list(list)));
-    Edn::map([("valid?", Edn::Bool(true))].into_iter().chain(list))
+    Edn::map([("valid?", Edn::Bool(true))]).with(list)
 }
 
 fn stats(stats: &StatsResults) -> Edn {
     let by_f = stats.by_f.iter().map(|(f, group)| (*f, Edn::map(counts(group.verdict(), group))));
-    let by_f = ("by-f", Edn::map(by_f));
-    Edn::map(counts(stats.verdict, &stats.total).into_iter().chain([by_f]))
+    Edn::map(counts(stats.verdict, &stats.total)).with([("by-f", Edn::map(by_f))])
 }
 
 fn counts(verdict: Verdict, counts: &Counts) -> [(&'static str, Edn); 5] {
@@ -89,7 +87,7 @@ fn net(net: &NetResults) -> Edn {
     let with_rate = |traffic: &MessageCounts| {
         let rate = net.messages_per_operation(traffic);
         let rate = rate.map(|rate| ("msgs-per-op", Edn::from(rate as f32)));
-        Edn::map(counts(traffic).into_iter().chain(rate))
+        Edn::map(counts(traffic)).with(rate)
     };
     Edn::map([
         ("all", with_rate(&net.traffic.all)),

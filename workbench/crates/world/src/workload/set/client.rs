@@ -53,7 +53,8 @@ pub struct ValuesWorkload {
     pub values: ValueOperation,
 }
 
-/// Generates adds and reads, equally often. The added values are 0, 1, 2, and so on.
+/// Generates adds and reads, equally often. The added values are 0, 1, 2, and so on. Each client is a clone.
+#[derive(Clone)]
 pub struct ValueSession {
     pub workload: ValuesWorkload,
     pub adds: Rc<AddCounts>,
@@ -98,7 +99,7 @@ impl Session for ValueSession {
     }
 
     fn client(&self) -> Box<dyn Client> {
-        Box::new(ValueClient { workload: self.workload, adds: self.adds.clone() })
+        Box::new(self.clone())
     }
 
     fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {
@@ -106,12 +107,7 @@ impl Session for ValueSession {
     }
 }
 
-struct ValueClient {
-    workload: ValuesWorkload,
-    adds: Rc<AddCounts>,
-}
-
-impl Client for ValueClient {
+impl Client for ValueSession {
     /// Renumbers the adds as they are sent, because the checkers expect values to be sent in ascending order. In a
     /// scenario, adds can be sent out of the planned order: while one waits for a free worker, another may overtake it.
     fn prepare(&mut self, request: &mut Request) {

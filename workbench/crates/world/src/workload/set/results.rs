@@ -245,16 +245,11 @@ fn set_full(results: &SetFullResults) -> Edn {
         ("stale", Edn::list(stale)),
         ("never-read-count", Edn::from(never_read.len())),
     ];
-    let attempts = ("attempt-count", Edn::from(results.elements.len()));
-    let rest = [("never-read", Edn::list(never_read)), ("duplicated", Edn::Map(vec![]))];
-    Edn::map(
-        entries
-            .into_iter()
-            .chain(latencies("stable-latencies", &results.stable_latencies))
-            .chain([attempts])
-            .chain(latencies("lost-latencies", &results.lost_latencies))
-            .chain(rest),
-    )
+    Edn::map(entries)
+        .with(latencies("stable-latencies", &results.stable_latencies))
+        .with([("attempt-count", Edn::from(results.elements.len()))])
+        .with(latencies("lost-latencies", &results.lost_latencies))
+        .with([("never-read", Edn::list(never_read)), ("duplicated", Edn::Map(vec![]))])
 }
 
 fn quantiles(latencies: &Quantiles) -> Edn {

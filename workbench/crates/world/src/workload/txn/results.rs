@@ -104,7 +104,7 @@ impl TransactionResults {
         let value = |value: usize| cut(&known.values[value].name, ID);
         let key = |key: usize| cut(&known.keys[key].name, ID);
         Some(match self.analysis.contradiction? {
-            Contradiction::WrittenTwice { value: twice, .. } => {
+            Contradiction::WrittenTwice { value: twice } => {
                 let key = key(known.values[twice].key);
                 format!("two transactions say that they wrote {} to key {key}", value(twice))
             }
@@ -284,7 +284,7 @@ impl WorkloadResults for TransactionResults {
         history: &History,
         _journal: &mut dyn BufRead,
     ) -> io::Result<Explanation> {
-        let TransactionResults { analysis, objects, .. } = self;
+        let (analysis, objects) = (&self.analysis, self.objects);
         let transactions = &analysis.transactions;
         let has_altered = analysis.anomalies.contains_key(&Anomaly::AlteredReply);
         // A reply is altered if its keys or writes differ from its request. The checker trusts replies, so an anomaly
@@ -306,7 +306,7 @@ impl WorkloadResults for TransactionResults {
         }
         let cases = one_of_each_first(cases, |(anomaly, _)| anomaly.noun());
         let mut explainer =
-            Explainer { nodes, history, analysis, objects: *objects, decisive: BTreeSet::new() };
+            Explainer { nodes, history, transactions, objects, decisive: BTreeSet::new() };
         let stories =
             cases.iter().filter_map(|(anomaly, evidence)| explainer.describe(*anomaly, evidence));
         Ok(Explanation::new(stories, cases.iter().map(|(anomaly, _)| (anomaly.noun(), 1))))

@@ -198,10 +198,11 @@ impl<'a> ValueReads<'a> {
             };
             let element = &set_full.elements[value];
             // Ignore reads that started before the value was first acknowledged or returned. They may omit the value.
-            let misses = |read: &OkRead| Some(read.index) > element.known && !read.has(value);
+            let misses =
+                |read: &OkRead| Some(read.index) > element.known && !read.elements.contains(value);
             let lacking = self.reads.iter().filter_map(|(&reader, reads)| {
                 let last = reads.last().filter(|read| misses(read))?;
-                let returned = reads.iter().rev().find(|read| read.has(value));
+                let returned = reads.iter().rev().find(|read| read.elements.contains(value));
                 let returned = returned.map(|read| Proof::Returned(read.time));
                 Some(MissingOn {
                     node: nodes[reader].to_owned(),
@@ -292,10 +293,4 @@ struct OkRead<'a> {
     index: usize,
     time: Time,
     elements: &'a ValueSet,
-}
-
-impl OkRead<'_> {
-    fn has(&self, value: usize) -> bool {
-        self.elements.contains(value)
-    }
 }

@@ -52,15 +52,14 @@ struct Dependencies<'a> {
 impl Dependencies<'_> {
     /// Adds the graph's cycles to `anomalies`. Also adds an anomaly if the graph is empty, or if the search gave up.
     fn check(&self, anomalies: &mut BTreeMap<Anomaly, Vec<Evidence>>) {
-        let all = &self.transactions.all;
-        let graph = graph::build(all, &self.versions, self.objects, self.order);
+        let graph = graph::build(self.transactions, &self.versions, self.objects, self.order);
         let is_ordered = self.order == Some(TransactionOrder::Realtime)
             && self.transactions.ok().next().is_some();
         if !is_ordered && graph.edge_weights().all(Option::is_none) {
             anomalies.insert(Anomaly::EmptyGraph, vec![Evidence::Certain]);
         }
         let name_of = |cycle: &[usize]| name(&self.links(cycle));
-        let cycles = cycles::find(&graph, all.len(), self.order, &name_of);
+        let cycles = cycles::find(&graph, self.transactions.all.len(), self.order, &name_of);
         for cycle in cycles.found {
             let links = self.links(&cycle);
             let (kind, order) = name(&links);

@@ -73,7 +73,7 @@ pub struct Findings {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Contradiction {
     /// Two transactions claim to have written the same value, and a read returned that value.
-    WrittenTwice { value: ValueId, writers: [usize; 2] },
+    WrittenTwice { value: ValueId },
     /// A list has an element that no transaction claims to have appended.
     NeverAppended { element: ValueId },
     /// A reply has a key that is not an integer.

@@ -263,10 +263,8 @@ impl<'a> EndedRun<'a> {
     fn last_write(&self, key: KeyId, reads: &[StepId]) -> Vec<Dependency> {
         let writes = &self.writes[key];
         let kept = self.shown(reads[0]).first().filter(|_| self.objects == Objects::Registers);
-        let Some(last) = kept.and_then(|kept| {
-            let writer = self.writers[*kept]?;
-            writes.iter().find(|write| write.id == writer)
-        }) else {
+        let writer = kept.and_then(|kept| self.writers[*kept]);
+        let Some(last) = writes.iter().find(|write| Some(write.id) == writer) else {
             return vec![];
         };
         let end = self.ends(reads).max().unwrap_or_default();

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use petgraph::graph::{DiGraph, NodeIndex};
 
 use super::anomaly::TransactionOrder;
-use super::transaction::{StepId, Transaction};
-use crate::record::history::Kind;
+use super::transaction::{StepId, Transactions};
 use crate::workload::txn::objects::Objects;
 
 /// The transactions that used one version of a key. All lists are in transaction order.
@@ -42,13 +41,13 @@ pub type Graph = DiGraph<(), Option<Relation>>;
 ///
 /// As in Jepsen's checker Elle, a transaction gets an edge to itself if it reads a value that it writes only later.
 pub fn build(
-    transactions: &[Transaction],
+    transactions: &Transactions,
     versions: &[Version],
     objects: Objects,
     order: Option<TransactionOrder>,
 ) -> Graph {
     let mut graph = Graph::new();
-    for _ in transactions {
+    for _ in &transactions.all {
         graph.add_node(());
     }
     for Version { writers, readers, overwriters } in versions {
@@ -117,10 +116,9 @@ fn link_all(graph: &mut Graph, before: &[StepId], after: &[StepId], relation: Re
 }
 
 /// Links each successful transaction to the next successful one of the same process.
-fn link_processes(graph: &mut Graph, transactions: &[Transaction]) {
+fn link_processes(graph: &mut Graph, transactions: &Transactions) {
     let mut latest = BTreeMap::new();
-    let ended_ok = |(_, transaction): &(usize, &Transaction)| transaction.kind == Kind::Ok;
-    for (index, transaction) in transactions.iter().enumerate().filter(ended_ok) {
+    for (index, transaction) in transactions.ok() {
         let node = NodeIndex::new(index);
         if let Some(before) = latest.insert(transaction.process, node) {
             graph.add_edge(before, node, Some(Relation::Ordered(TransactionOrder::Process)));
@@ -130,11 +128,10 @@ fn link_processes(graph: &mut Graph, transactions: &[Transaction]) {
 
 /// Adds a path from each successful transaction to every transaction that started after it completed.
 /// To save edges, the paths share a chain of junctions, which acts as a timeline.
-fn link_times(graph: &mut Graph, transactions: &[Transaction]) {
+fn link_times(graph: &mut Graph, transactions: &Transactions) {
     let starts =
-        transactions.iter().enumerate().map(|(index, started)| (started.invoked, index, true));
-    let ended = transactions.iter().enumerate().filter(|(_, ended)| ended.kind == Kind::Ok);
-    let ends = ended.filter_map(|(index, ended)| Some((ended.completed?, index, false)));
+        transactions.all.iter().enumerate().map(|(index, started)| (started.invoked, index, true));
+    let ends = transactions.ok().filter_map(|(index, ok)| Some((ok.completed?, index, false)));
     let mut events: Vec<(usize, usize, bool)> = starts.chain(ends).collect();
     events.sort_unstable();
     let mut moment = graph.add_node(());

@@ -71,10 +71,8 @@ fn order(lists: &[&[ValueId]]) -> Vec<ValueId> {
 fn writers(transactions: &Transactions) -> Vec<Option<usize>> {
     let mut writers = vec![None; transactions.known.values.len()];
     for (index, transaction) in transactions.all.iter().enumerate() {
-        for step in transaction.steps() {
-            if let Access::Write(element) = step.access {
-                writers[element] = Some(index);
-            }
+        for element in transaction.writes() {
+            writers[element] = Some(index);
         }
     }
     writers

@@ -24,13 +24,9 @@ pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
         return Err(Contradiction::OddKey { key });
     }
     let (mut versions, orders) = versions(transactions);
-    for (value, version) in
-        versions.iter().enumerate().filter(|(_, version)| !version.readers.is_empty())
-    {
-        if let [first, second, ..] = version.writers.as_slice() {
-            let writers = [first.transaction, second.transaction];
-            return Err(Contradiction::WrittenTwice { value, writers });
-        }
+    let is_ambiguous = |version: &Version| version.writers.len() > 1 && !version.readers.is_empty();
+    if let Some(value) = versions.iter().position(is_ambiguous) {
+        return Err(Contradiction::WrittenTwice { value });
     }
     let cycles = cycles(transactions, orders);
     if !cycles.is_empty() {

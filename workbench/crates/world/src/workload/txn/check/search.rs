@@ -8,7 +8,7 @@ use std::mem;
 use rand::RngExt;
 
 use super::anomaly::TransactionOrder;
-use super::transaction::{Access, KeyId, MicroOperation, Transaction, Transactions, ValueId};
+use super::transaction::{Access, KeyId, Transaction, Transactions, ValueId};
 use crate::compact::CollectCompact;
 use crate::random;
 use crate::record::history::Kind;
@@ -106,10 +106,10 @@ impl<'a> SerialSearch<'a> {
         // A transaction with an unknown outcome can be ignored unless one of its writes was read.
         let is_certain = |transaction: &&Transaction| match transaction.kind {
             Kind::Ok => true,
-            kind => kind == Kind::Info && writes(transaction).any(|value| is_read[value]),
+            kind => kind == Kind::Info && transaction.writes().any(|value| is_read[value]),
         };
         let all: Vec<&Transaction> = all.iter().filter(is_certain).collect();
-        for value in all.iter().copied().flat_map(writes) {
+        for value in all.iter().copied().flat_map(Transaction::writes) {
             is_read[value] = false;
         }
         if is_read.contains(&true) {
@@ -222,8 +222,4 @@ impl<'a> SerialSearch<'a> {
             self.first += 1;
         }
     }
-}
-
-fn writes(transaction: &Transaction) -> impl Iterator<Item = ValueId> {
-    transaction.steps().iter().filter_map(MicroOperation::written)
 }

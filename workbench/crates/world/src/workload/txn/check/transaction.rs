@@ -140,6 +140,11 @@ impl Transaction {
         if self.kind == Kind::Ok { &self.replied } else { &self.requested }
     }
 
+    /// The values that the steps write or append.
+    pub fn writes(&self) -> impl Iterator<Item = ValueId> {
+        self.steps().iter().filter_map(MicroOperation::written)
+    }
+
     /// Whether this transaction succeeded before `other` started.
     pub fn is_before(&self, other: &Transaction) -> bool {
         self.kind == Kind::Ok && self.completed.is_some_and(|completed| completed < other.invoked)

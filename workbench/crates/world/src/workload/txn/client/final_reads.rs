@@ -24,7 +24,7 @@ const MAX_ROUNDS: u32 = 12;
 type Returned = BTreeMap<i64, BTreeMap<usize, Json>>;
 
 /// The final reads that remain to be done.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct FinalReads {
     /// The maximum number of reads in a transaction.
     length: usize,
@@ -40,14 +40,7 @@ pub struct FinalReads {
 
 impl FinalReads {
     pub fn new(nodes: usize, length: usize) -> FinalReads {
-        FinalReads {
-            length,
-            unread: vec![VecDeque::new(); nodes],
-            in_flight: BTreeMap::new(),
-            returned: BTreeMap::new(),
-            differing: BTreeMap::new(),
-            rounds: 0,
-        }
+        FinalReads { length, unread: vec![VecDeque::new(); nodes], ..FinalReads::default() }
     }
 
     fn schedule(&mut self, keys: impl Iterator<Item = i64>) {

@@ -6,7 +6,7 @@ pub(super) mod describe;
 use std::collections::BTreeSet;
 
 use super::check::evidence::Evidence;
-use super::check::transaction::{Access, MicroOperation, StepId, Transactions, ValueId};
+use super::check::transaction::{StepId, Transactions, ValueId};
 
 impl Transactions {
     /// The transactions in the `evidence`. An explanation calls them T1, T2, and so on, in this order.
@@ -16,9 +16,7 @@ impl Transactions {
             Evidence::Certain | Evidence::NeverShown { .. } => vec![],
             Evidence::Cycle(links) => links.iter().map(|link| link.before.transaction).collect(),
             Evidence::Seen { read, writer, .. } | Evidence::Missing { read, writer, .. } => {
-                let mut involved = vec![read.transaction, *writer];
-                involved.dedup();
-                involved
+                without_duplicates([read.transaction, *writer].into_iter())
             }
             Evidence::Altered(transaction) => vec![*transaction],
             Evidence::Unwritten(read)
@@ -36,8 +34,8 @@ impl Transactions {
                 without_duplicates(steps.chain(self.writers(reads)))
             }
             Evidence::Versions { values, .. } => {
-                let writes = |step: &MicroOperation| matches!(step.access, Access::Write(value) if values.contains(&value));
-                let writers = self.ok().filter(|(_, ok)| ok.steps().iter().any(writes));
+                let writers =
+                    self.ok().filter(|(_, ok)| ok.writes().any(|value| values.contains(&value)));
                 writers.map(|(index, _)| index).collect()
             }
         }

@@ -6,12 +6,11 @@ use super::Explainer;
 use crate::json::value::JsonValue;
 use crate::text::{ID, abbreviated, cut};
 use crate::workload::txn::check::replication::first_mismatch;
-use crate::workload::txn::check::transaction::MicroOperation;
 
 impl Explainer<'_> {
     /// Quotes a transaction's request and reply. Adds a sentence if the reply matches another transaction's request.
     pub(super) fn altered(&self, index: usize) -> Vec<String> {
-        let transactions = self.transactions();
+        let transactions = self.transactions;
         let altered = &transactions.all[index];
         let mismatch = first_mismatch(&altered.requested, altered.steps());
         let quote = |event: Option<usize>| {
@@ -26,8 +25,7 @@ impl Explainer<'_> {
             format!("but its reply was {}", quote(altered.completed)),
         ];
         // No two requests write the same value to a key, so a write in the reply identifies the request it came from.
-        let mut written = altered.steps().iter().filter_map(MicroOperation::written);
-        let writer = written.find_map(|value| transactions.known.values[value].writer);
+        let writer = altered.writes().find_map(|value| transactions.known.values[value].writer);
         if let Some(other) = writer.map(|writer| &transactions.all[writer])
             && first_mismatch(&other.requested, altered.steps()).is_none()
         {

@@ -12,7 +12,6 @@ use crate::record::history::{History, Kind};
 use crate::text::{ID, MAX_LISTED, abbreviated, counted, cut, joined, listed};
 use crate::time::Time;
 use crate::workload::explanation::not_shown;
-use crate::workload::txn::check::analysis::Analysis;
 use crate::workload::txn::check::anomaly::{Anomaly, TransactionOrder};
 use crate::workload::txn::check::evidence::{Dependency, Evidence};
 use crate::workload::txn::check::graph::Relation;
@@ -27,7 +26,7 @@ const MAX_TRANSACTIONS: usize = 8;
 pub struct Explainer<'a> {
     pub nodes: &'a NodeNames,
     pub history: &'a History,
-    pub analysis: &'a Analysis,
+    pub transactions: &'a Transactions,
     pub objects: Objects,
     /// The elements that the current explanation must show, even when it abbreviates a list.
     pub decisive: BTreeSet<ValueId>,
@@ -36,13 +35,13 @@ pub struct Explainer<'a> {
 impl Explainer<'_> {
     /// Describes how an anomaly happened. Returns `None` if `evidence` holds no example of the anomaly.
     pub fn describe(&mut self, anomaly: Anomaly, evidence: &Evidence) -> Option<AnomalyStory> {
-        let mut involved = self.transactions().involved(evidence);
+        let mut involved = self.transactions.involved(evidence);
         if let Evidence::Diverged { .. } = evidence {
             // There are no dependencies between these writers, so number them by start time.
-            involved.sort_compact_by_key(|index| self.transactions().all[*index].invoked);
+            involved.sort_compact_by_key(|index| self.transactions.all[*index].invoked);
         }
         let named = &involved[..involved.len().min(MAX_TRANSACTIONS)];
-        self.decisive = self.transactions().decisive(evidence, named);
+        self.decisive = self.transactions.decisive(evidence, named);
         let sentences = match evidence {
             Evidence::Certain => return None,
             Evidence::NeverShown { writer, reader } => {
@@ -73,7 +72,7 @@ impl Explainer<'_> {
                 }]
             }
             Evidence::Unexpected { read, expected, is_end } => {
-                let expected = self.shown(self.transactions().micro_operation(*read).key, expected);
+                let expected = self.shown(self.transactions.micro_operation(*read).key, expected);
                 let end = if *is_end { "a list that ends with " } else { "" };
                 let read = self.did(*read);
                 vec![format!(
@@ -128,7 +127,7 @@ impl Explainer<'_> {
                     }
                     Some((earlier, did)) => {
                         let earlier = name_of(named, earlier);
-                        let node = &self.nodes[self.transactions().all[lost.transaction].node];
+                        let node = &self.nodes[self.transactions.all[lost.transaction].node];
                         vec![
                             format!("{writer} {wrote} at {node}, after {earlier} {did} there"),
                             format!("{writer} was acknowledged; {ends}"),
@@ -172,9 +171,8 @@ impl Explainer<'_> {
 
     /// A custom heading, or `None` if the anomaly's common name is clear enough as a heading.
     fn title(&self, evidence: &Evidence) -> Option<String> {
-        let Evidence::Diverged { reads, .. } = evidence else { return None };
-        let key = self.transactions().micro_operation(*reads.first()?).key;
-        Some(format!("Nodes disagree on {}", self.key(key)))
+        let Evidence::Diverged { key, .. } = evidence else { return None };
+        Some(format!("Nodes disagree on {}", self.key(*key)))
     }
 
     fn final_reads(&self, evidence: &Evidence) -> Vec<(String, Time)> {
@@ -188,7 +186,7 @@ impl Explainer<'_> {
 
     /// Describes final reads: `n0 returns key 5 = 2, written by T1, and n1 returns key 5 = null`.
     fn final_values(&self, reads: &[StepId], named: &[usize]) -> String {
-        let transactions = self.transactions();
+        let transactions = self.transactions;
         let mut values: Vec<(&MicroOperation, StepId, Vec<String>)> = vec![];
         for read in reads {
             let returned = transactions.micro_operation(*read);
@@ -210,7 +208,7 @@ impl Explainer<'_> {
     }
 
     fn is_final_value(&self, written: StepId) -> bool {
-        let transactions = self.transactions();
+        let transactions = self.transactions;
         let Some(value) = transactions.micro_operation(written).written() else { return false };
         let mut reads =
             transactions.reads().filter(|(read, ..)| transactions.all[read.transaction].is_final);
@@ -221,7 +219,7 @@ impl Explainer<'_> {
     fn link(&self, link: &Dependency, before: &str, after: &str) -> String {
         // Describe the steps lazily, because `did` would panic if a transaction has no steps.
         let (first, next) = (|| self.did(link.before), || self.did(link.after));
-        let written = |step: StepId| match &self.transactions().micro_operation(step).access {
+        let written = |step: StepId| match &self.transactions.micro_operation(step).access {
             Access::Write(value) => self.value(*value),
             Access::Read(_) => String::new(),
         };
@@ -240,7 +238,7 @@ impl Explainer<'_> {
                 format!("{after} {}, over the {} of {before}{stays}", next(), written(link.before))
             }
             (Relation::WriteWrite, Objects::Lists) if !self.is_shown(&[link.after]) => {
-                let operation = self.transactions().micro_operation(link.after);
+                let operation = self.transactions.micro_operation(link.after);
                 let (element, key) = (written(link.after), self.key(operation.key));
                 let last = written(link.before);
                 format!(
@@ -300,25 +298,21 @@ impl Explainer<'_> {
 
     /// Whether any read returned the `appended` elements in this order.
     fn is_shown(&self, appended: &[StepId]) -> bool {
-        self.transactions().reads().any(|(read, ..)| self.shows(read, appended))
+        self.transactions.reads().any(|(read, ..)| self.shows(read, appended))
     }
 
     /// Whether `read` returned the `appended` elements in this order.
     fn shows(&self, read: StepId, appended: &[StepId]) -> bool {
-        let read = self.transactions().micro_operation(read);
+        let read = self.transactions.micro_operation(read);
         let Access::Read(shown) = &read.access else { return false };
         let mut rest = shown.iter();
-        appended.iter().map(|step| self.transactions().micro_operation(*step)).all(|write| {
+        appended.iter().map(|step| self.transactions.micro_operation(*step)).all(|write| {
             write.key == read.key && rest.any(|element| write.access == Access::Write(*element))
         })
     }
 
-    fn transactions(&self) -> &Transactions {
-        &self.analysis.transactions
-    }
-
     fn transaction(&self, index: usize, number: usize) -> StoryTransaction {
-        let transaction = &self.transactions().all[index];
+        let transaction = &self.transactions.all[index];
         let steps = 0..transaction.steps().len();
         StoryTransaction {
             name: format!("T{number}"),
@@ -331,8 +325,8 @@ impl Explainer<'_> {
 
     /// Describes a step: `read key 5 = 2`, `wrote key 5 = 3` or `appended 3 to key 5`.
     fn did(&self, step: StepId) -> String {
-        let kind = self.transactions().all[step.transaction].kind;
-        let MicroOperation { key, access } = self.transactions().micro_operation(step);
+        let kind = self.transactions.all[step.transaction].kind;
+        let MicroOperation { key, access } = self.transactions.micro_operation(step);
         let name = self.key(*key);
         match (access, self.objects) {
             (Access::Read(_), _) if kind != Kind::Ok => format!("asked for {name}"),
@@ -351,11 +345,11 @@ impl Explainer<'_> {
     }
 
     fn key(&self, key: KeyId) -> String {
-        format!("key {}", cut(&self.transactions().known.keys[key].name, ID))
+        format!("key {}", cut(&self.transactions.known.keys[key].name, ID))
     }
 
     fn value(&self, value: ValueId) -> String {
-        cut(&self.transactions().known.values[value].name, ID)
+        cut(&self.transactions.known.values[value].name, ID)
     }
 
     /// Formats the result of a read: `2`, `null` or `[1, 2]`.
@@ -367,7 +361,7 @@ impl Explainer<'_> {
                 && *seen.entry(shown[index]).and_modify(|times| *times += 1).or_insert(1) <= 2
         };
         let values = abbreviated(shown.len(), is_decisive, |index| self.value(shown[index]));
-        let is_null = shown == [self.transactions().known.keys[key].initial];
+        let is_null = shown == [self.transactions.known.keys[key].initial];
         if self.objects == Objects::Registers || is_null { values } else { format!("[{values}]") }
     }
 }
