@@ -128,8 +128,9 @@ impl Console {
 
     /// Calls `work`. If it takes longer than a second, prints `doing` at regular intervals.
     pub fn patiently<T>(&self, doing: &str, work: impl FnOnce() -> T) -> T {
-        let (done, is_done) = channel::<()>();
         thread::scope(|scope| {
+            // The sender is dropped when `work` ends, which stops the thread.
+            let (_done, is_done) = channel::<()>();
             scope.spawn(move || {
                 let mut timeout = Console::PATIENCE;
                 while is_done.recv_timeout(timeout) == Err(RecvTimeoutError::Timeout) {
@@ -137,10 +138,7 @@ impl Console {
                     timeout = Console::PLAIN;
                 }
             });
-            let done = done;
-            let result = work();
-            drop(done);
-            result
+            work()
         })
     }
 

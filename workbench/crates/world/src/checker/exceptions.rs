@@ -26,9 +26,7 @@ pub struct Exception {
 pub fn check(history: &History, nodes: &NodeNames) -> Vec<Exception> {
     let mut groups: BTreeMap<(&str, &str), Exception> = BTreeMap::new();
     for (operation, _, completion) in history.pairs() {
-        let Some(completion) = completion else {
-            continue;
-        };
+        let Some(completion) = completion else { continue };
         if let Some(Failure::Malformed { text, kind, body }) = &completion.failure {
             let group = groups.entry((completion.f, kind));
             let group = group.or_insert_with(|| Exception {

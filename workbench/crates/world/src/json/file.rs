@@ -50,10 +50,7 @@ pub fn read_list(
     let mut rejection = None;
     let mut json = serde_json::Deserializer::from_str(text);
     let list = json.deserialize_seq(Items(|item: &str| {
-        take(&compact(item)).map_err(|what| {
-            let line = lines + lines_before(text, item) + 1;
-            rejection = Some(invalid(format!("line {line}: {what}")));
-        })
+        take(&compact(item)).map_err(|what| rejection = Some(error_at(item, &what, text, lines)))
     }));
     match rejection {
         Some(error) => Err(error),
@@ -87,17 +84,16 @@ pub fn read_lines(
             true => take(&compact(value)).map_err(|error| without_place(&error)),
             false => Err("expected an object in braces".to_owned()),
         };
-        taken.map_err(|what| {
-            invalid(format!("line {}: {what}", lines + lines_before(text, value) + 1))
-        })?;
+        taken.map_err(|what| error_at(value, &what, text, lines))?;
     }
     Ok(())
 }
 
-/// The number of line breaks in `text` before `part`, which must be a slice of `text`.
-fn lines_before(text: &str, part: &str) -> usize {
+/// An error about `part`, which must be a slice of `text`. `text` starts after the first `lines` lines of a file.
+fn error_at(part: &str, what: &str, text: &str, lines: usize) -> io::Error {
     let start = part.as_ptr() as usize - text.as_ptr() as usize;
-    text[..start].matches('\n').count()
+    let line = lines + text[..start].matches('\n').count() + 1;
+    invalid(format!("line {line}: {what}"))
 }
 
 /// Removes the whitespace from an object that an editor has reformatted. Other objects are left alone, because they

@@ -7,12 +7,10 @@ use std::sync::Arc;
 
 use common::{Host, Message, Output};
 use tokio::task::JoinHandle;
-use world::record::states::StateLog;
 
 use super::inbox::Deliver;
 use super::inspector::Subject;
-use super::ports::{DiskPort, Ports, Wiring};
-use super::recorder::Recorder;
+use super::ports::{Ports, Wiring};
 use crate::cluster::{Backlogged, NodeEvent};
 
 /// Where a node sends its output.
@@ -23,16 +21,6 @@ pub type NodeFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// Creates a node from an outbox and a seed. Returns the node's `Deliver` function and its future.
 pub type StartNode = dyn Fn(Outbox, u64) -> (Deliver, NodeFuture) + Send + Sync;
-
-/// The environment of one incarnation of a node.
-pub struct NodeEnv {
-    pub outbox: Outbox,
-    pub disk: DiskPort,
-    pub states: Recorder<StateLog>,
-    pub restarts: u32,
-    pub host: Host,
-    pub ports: Arc<Ports>,
-}
 
 pub struct Incarnation {
     deliver: Deliver,
@@ -45,20 +33,11 @@ impl Incarnation {
     pub fn begin(
         wiring: &Wiring,
         restarts: u32,
-        node: impl FnOnce(NodeEnv) -> (Deliver, NodeFuture),
+        node: impl FnOnce(Arc<Ports>, Host) -> (Deliver, NodeFuture),
     ) -> Incarnation {
         let (ports, host) = Ports::with_host(wiring.clone(), restarts);
-        let (disk, states) = (DiskPort(ports.clone()), wiring.states.clone());
-        let (outbox, guard) = (ports.clone(), ExitGuard(ports.clone()));
-        let outbox = Box::new(move |output| outbox.put(output));
-        let (deliver, mut future) = node(NodeEnv {
-            outbox,
-            disk,
-            states,
-            restarts,
-            host: host.clone(),
-            ports: ports.clone(),
-        });
+        let guard = ExitGuard(ports.clone());
+        let (deliver, mut future) = node(ports.clone(), host.clone());
         let task = tokio::spawn(host.clone().run(poll_fn(move |context| {
             let Wiring { node, watchdog, .. } = &guard.0.wiring;
             watchdog.working(*node, || future.as_mut().poll(context))

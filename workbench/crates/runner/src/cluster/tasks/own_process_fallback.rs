@@ -1,10 +1,11 @@
 //! A stub for the `own_process` module on platforms without processes.
 
 use std::io::{self, ErrorKind};
+use std::sync::Arc;
 
 use super::inbox::Inbox;
-use super::incarnation::{NodeEnv, StartNode};
-use crate::cluster::watchdog::Watchdog;
+use super::incarnation::StartNode;
+use super::ports::Ports;
 
 pub(super) fn is_a_node() -> bool {
     false
@@ -14,6 +15,6 @@ pub(super) fn live(_: &StartNode) -> io::Result<()> {
     Err(ErrorKind::Unsupported.into())
 }
 
-pub(super) async fn stand_in(_: usize, _: Inbox, _: NodeEnv, _: u64, _: Watchdog) {
+pub(super) async fn stand_in(_: Inbox, _: Arc<Ports>, _: u32, _: u64) {
     unimplemented!("this platform can't run a node in a separate process")
 }

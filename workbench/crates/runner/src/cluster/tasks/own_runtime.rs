@@ -13,31 +13,30 @@
 
 use std::sync::Arc;
 
+use common::Host;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 use world::error::Error;
 
 use super::inbox::Deliver;
-use super::incarnation::{NodeEnv, NodeFuture, StartNode};
+use super::incarnation::NodeFuture;
 use super::node_runtime::{NodeRuntime, TICK};
-use super::ports::Wiring;
+use super::ports::Ports;
 use crate::system;
 
-/// Creates a node. Returns its `Deliver` function, and the proxy that drives its runtime.
+/// Gives a node its own runtime. Returns the node's `Deliver` function, and the proxy that drives the runtime.
 pub fn start(
-    start: &StartNode,
-    wiring: &Wiring,
-    NodeEnv { outbox, host, ports, .. }: NodeEnv,
-    seed: u64,
+    (deliver, node): (Deliver, NodeFuture),
+    ports: Arc<Ports>,
+    host: Host,
 ) -> (Deliver, NodeFuture) {
-    let (deliver, node) = start(outbox, seed);
     let has_input = Arc::new(Notify::new());
     let on_input = has_input.clone();
     let deliver = move |message| {
         on_input.notify_one();
         deliver(message)
     };
-    let (index, watchdog) = (wiring.node, wiring.watchdog.clone());
+    let (index, watchdog) = (ports.wiring.node, ports.wiring.watchdog.clone());
     let proxy = async move {
         let mut runtime = match NodeRuntime::new(host, node) {
             Ok(runtime) => runtime,

@@ -269,6 +269,7 @@ impl Ports {
 
     /// Sends any held output whose disk sync has ended. Does nothing while the node is paused.
     fn release(&self) {
+        let Wiring { node, unread, .. } = &self.wiring;
         let (mut held, now) = (self.held.lock(), Instant::now());
         if !held.is_paused {
             held.sync_end.take_if(|end| *end <= now);
@@ -276,10 +277,7 @@ impl Ports {
             held.claims.drain(..free).for_each(|(_, claim)| self.publish(claim));
             let free = held.messages.partition_point(|(sync_end, _)| *sync_end <= Some(now));
             for (_, message) in held.messages.drain(..free) {
-                self.wiring
-                    .unread
-                    .lock()
-                    .push(NodeEvent::Message { node: self.wiring.node, message });
+                unread.lock().push(NodeEvent::Message { node: *node, message });
             }
         }
     }

@@ -150,16 +150,17 @@ impl Program {
         seed: u64,
     ) -> Incarnation {
         system::with(|system| system.uses.replace(self.uses.clone()));
-        Incarnation::begin(wiring, restarts, |node_env| match self.has_processes {
-            true => {
-                let ((deliver, inbox), watchdog) = (inbox::channel(), wiring.watchdog.clone());
+        Incarnation::begin(wiring, restarts, |ports, host| {
+            if self.has_processes {
+                let (deliver, inbox) = inbox::channel();
                 self.uses.add(Use::OwnProcess);
-                let node = own_process::stand_in(wiring.node, inbox, node_env, seed, watchdog);
+                let node = own_process::stand_in(inbox, ports, restarts, seed);
                 let node = Box::pin(system::on_real_system(Box::pin(node)));
-                (deliver, counted(node, self.turns.clone()))
+                return (deliver, counted(node, self.turns.clone()));
             }
-            false if self.has_runtimes => own_runtime::start(&*self.start, wiring, node_env, seed),
-            false => (self.start)(node_env.outbox, seed),
+            let outbox = ports.clone();
+            let node = (self.start)(Box::new(move |output| outbox.put(output)), seed);
+            if self.has_runtimes { own_runtime::start(node, ports, host) } else { node }
         })
     }
 }

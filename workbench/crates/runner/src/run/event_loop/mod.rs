@@ -21,7 +21,7 @@
 //!
 //! A message without latency, such as a client's request, bypasses the queue. The loop doesn't check correctness. It
 //! records the history (the operations) and the journal (the messages), and the checkers run afterwards. The parent
-//! module decides which phase comes next, and calls `advance` until that phase is over.
+//! module decides which phase comes next, and calls `advance_while` to run that phase.
 //!
 //! This is the main loop of a discrete-event simulation. It reads only tokio's clock, so the same
 //! code drives processes in real time and tasks in virtual time. Jepsen's counterpart is
@@ -276,12 +276,20 @@ impl<'a> EventLoop<'a> {
         }
     }
 
+    /// Handles events for as long as `condition` holds.
+    pub async fn advance_while(&mut self, condition: impl Fn(&Self) -> bool) -> Result<(), Error> {
+        while condition(self) {
+            self.advance().await?;
+        }
+        Ok(())
+    }
+
     /// Waits for the next event and handles it. Fails if the run cannot continue, or is interrupted.
     ///
     /// Each call must use exactly two units of tokio's cooperative task budget. When that budget runs out, the event
     /// loop yields to the simulated nodes. Changing the number of units would therefore change when the nodes run, and
     /// existing seeds would produce different runs.
-    pub async fn advance(&mut self) -> Result<(), Error> {
+    async fn advance(&mut self) -> Result<(), Error> {
         self.watchdog.tick();
         // `wait` checks for Ctrl-C too, but a run that is behind schedule never calls `wait`.
         if self.ctrl_c.is_pressed() {

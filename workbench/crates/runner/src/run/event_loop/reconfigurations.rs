@@ -202,10 +202,9 @@ impl EventLoop<'_> {
                 self.act(since, NemesisAction::Stop);
             }
             self.end_outages(since);
-            // `advance` can't wait forever here, because a retry is always scheduled.
-            while self.has_pending_change() && self.now() < deadline {
-                self.advance().await?;
-            }
+            // We can't wait forever here, because a retry is always scheduled.
+            self.advance_while(|events| events.has_pending_change() && events.now() < deadline)
+                .await?;
             end = self.now();
             self.phase_end = Some(end);
             if let Some(change) = self.set_pending_change(None) {

@@ -78,7 +78,7 @@ impl EventLoop<'_> {
                 request: request.clone(),
             });
             self.advance_until(time + PROBE_INTERVAL).await?;
-            self.finish_operations().await?;
+            self.advance_while(Self::any_busy).await?;
             let after = self.disks(nodes);
             let writers = (0..nodes.len()).filter(|&position| before[position] != after[position]);
             let names = writers.map(|position| self.settings.nodes[nodes[position]].to_owned());
@@ -108,7 +108,7 @@ impl EventLoop<'_> {
                 .add(self.instant(rejoins), Scheduled::NemesisAction(rejoins, NemesisAction::Stop));
         }
         self.advance_until(window.until).await?;
-        self.finish_operations().await
+        self.advance_while(Self::any_busy).await
     }
 
     fn disks(&self, nodes: &[usize]) -> Vec<DiskUsage> {
@@ -123,16 +123,6 @@ impl EventLoop<'_> {
     pub async fn advance_until(&mut self, time: Time) -> Result<(), Error> {
         self.phase_end = None;
         self.end_phase_at(time);
-        while !self.is_phase_over() {
-            self.advance().await?;
-        }
-        Ok(())
-    }
-
-    async fn finish_operations(&mut self) -> Result<(), Error> {
-        while self.any_busy() {
-            self.advance().await?;
-        }
-        Ok(())
+        self.advance_while(|events| !events.is_phase_over()).await
     }
 }

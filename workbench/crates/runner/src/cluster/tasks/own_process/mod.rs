@@ -13,7 +13,7 @@ use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command};
-use std::sync::Once;
+use std::sync::{Arc, Once};
 
 use common::{Output, Storage};
 use rustix::io::Errno;
@@ -25,8 +25,8 @@ use world::record::states::StateKind;
 pub(super) use self::inside::live;
 use self::turns::{NodeAction, Startup, SystemEffects, Turn, packed, unpacked};
 use super::inbox::{Inbox, MAX_INBOX_MESSAGES};
-use super::incarnation::NodeEnv;
 use super::node_runtime::TICK;
+use super::ports::{DiskPort, Ports, Wiring};
 use crate::cluster::processes::open_files;
 use crate::cluster::processes::process::describe;
 use crate::cluster::processes::reaper::this_program;
@@ -43,19 +43,14 @@ pub fn is_a_node() -> bool {
 }
 
 /// Starts a node's process and acts as its proxy. Dropping the future kills the process.
-pub(super) async fn stand_in(
-    node: usize,
-    inbox: Inbox,
-    node_env: NodeEnv,
-    seed: u64,
-    watchdog: Watchdog,
-) {
-    let mut process = match OwnProcess::start(&watchdog) {
+pub(super) async fn stand_in(inbox: Inbox, ports: Arc<Ports>, restarts: u32, seed: u64) {
+    let watchdog = &ports.wiring.watchdog;
+    let mut process = match OwnProcess::start(watchdog) {
         Ok(process) => process,
         Err(source) => return watchdog.set_cannot_simulate(failed_start(source)),
     };
-    let _ = process.take_turns(node, inbox, &node_env, seed, &watchdog).await;
-    (node_env.outbox)(Output::Log(format!("--- its process {} ---", process.end())));
+    let _ = process.take_turns(inbox, &ports, restarts, seed).await;
+    ports.put(Output::Log(format!("--- its process {} ---", process.end())));
 }
 
 fn failed_start(mut source: io::Error) -> Error {
@@ -94,28 +89,27 @@ impl OwnProcess {
     /// Gives the process a turn when messages arrive, and every `TICK` while it has tasks. Fails if the process exits.
     async fn take_turns(
         &mut self,
-        node: usize,
         mut inbox: Inbox,
-        node_env: &NodeEnv,
+        ports: &Arc<Ports>,
+        restarts: u32,
         seed: u64,
-        watchdog: &Watchdog,
     ) -> io::Result<()> {
+        let Wiring { node, states, watchdog, .. } = &ports.wiring;
         let (started, mut arrived) = (Instant::now(), vec![]);
-        let clocks = || system::with(|system| system.clocks.borrow().state_of(node));
+        let clocks = || system::with(|system| system.clocks.borrow().state_of(*node));
         let startup = Startup {
-            restarts: node_env.restarts,
+            restarts,
             seed,
-            disk: node_env.disk.contents(),
+            disk: DiskPort(ports.clone()).contents(),
             clocks: clocks(),
             is_stderr_muted: system::is_stderr_muted(),
-            is_shown: node_env.states.with(|log| !log.is_closed()) == Some(true),
+            is_shown: states.with(|log| !log.is_closed()) == Some(true),
         };
         turns::write(&mut self.turns, &startup)?;
         loop {
             let messages = arrived.drain(..).map(packed).collect();
             let turn = Turn { age: started.elapsed(), clocks: clocks(), arrived: messages };
-            let has_tasks =
-                watchdog.waiting_for(self.child.id(), || self.turn(node, &turn, node_env))?;
+            let has_tasks = watchdog.waiting_for(self.child.id(), || self.turn(&turn, ports))?;
             tokio::select! {
                 biased;
                 count = inbox.recv_many(&mut arrived, MAX_INBOX_MESSAGES) => if count == 0 {
@@ -127,20 +121,19 @@ impl OwnProcess {
     }
 
     /// Runs one turn, blocking until the node is idle again. Returns whether the node has tasks.
-    fn turn(&mut self, node: usize, turn: &Turn, node_env: &NodeEnv) -> io::Result<bool> {
+    fn turn(&mut self, turn: &Turn, ports: &Arc<Ports>) -> io::Result<bool> {
+        let (Wiring { node, states, .. }, disk) = (&ports.wiring, DiskPort(ports.clone()));
         turns::write(&mut self.turns, turn)?;
         self.turns.flush()?;
         loop {
             match turns::read(&mut self.actions)? {
-                NodeAction::Sent(message) => (node_env.outbox)(Output::Message(unpacked(message)?)),
-                NodeAction::Logged(line) => (node_env.outbox)(Output::Log(line)),
-                NodeAction::Loaded => drop(node_env.disk.read()?),
-                NodeAction::Saved(bytes) => node_env.disk.save(bytes)?,
-                NodeAction::Wrote(bytes) => node_env.disk.write(bytes)?,
+                NodeAction::Sent(message) => ports.put(Output::Message(unpacked(message)?)),
+                NodeAction::Logged(line) => ports.put(Output::Log(line)),
+                NodeAction::Loaded => drop(disk.read()?),
+                NodeAction::Saved(bytes) => disk.save(bytes)?,
+                NodeAction::Wrote(bytes) => disk.write(bytes)?,
                 NodeAction::Showed(json) => {
-                    node_env
-                        .states
-                        .with(|log| log.set(node, StateKind::Shown, Instant::now(), &json));
+                    states.with(|log| log.set(*node, StateKind::Shown, Instant::now(), &json));
                 }
                 NodeAction::Waits { has_tasks, effects } => {
                     effects.into_iter().for_each(apply);
