@@ -53,10 +53,6 @@ impl Downtime {
         self.until.since(self.from).as_millis() as u64
     }
 
-    fn is_valid(&self) -> bool {
-        self.millis() <= self.window.max_millis
-    }
-
     /// Describes the fault: `while n1 could send but not receive`.
     fn circumstances(&self) -> String {
         let minority = listed(self.window.minority.iter());
@@ -75,7 +71,7 @@ impl Check for Downtime {
 
     fn problem(&self) -> Option<(Finding, String)> {
         let (millis, circumstances) = (self.millis(), self.circumstances());
-        (!self.is_valid()).then(|| {
+        (millis > self.window.max_millis).then(|| {
             (Finding::DOWNTIME, format!("No operation succeeded for {millis} ms {circumstances}"))
         })
     }
@@ -123,10 +119,8 @@ impl Check for Downtime {
             }
         })?;
         let downtime = self.clone();
-        Ok(Explanation::new(
-            [LongGap { downtime, outcomes, from_minority, within_majority, requests }],
-            [],
-        ))
+        let gap = LongGap { downtime, outcomes, from_minority, within_majority, requests };
+        Ok(Explanation::new([gap], []))
     }
 }
 

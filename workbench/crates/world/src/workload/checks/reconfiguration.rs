@@ -78,23 +78,16 @@ impl Reconfigurations {
         let members = MembershipHistory::of(history)?;
         let stall = match (membership_events(history).pop(), members.changes.last()) {
             (Some((until, MembershipEvent::Stalled { since, outcomes })), Some(change)) => {
-                let (old_members, new_members) =
-                    (members.last_members().to_vec(), change.members.clone());
+                let proposed = members.changes.iter().flat_map(|change| &change.members);
                 Some(Stall {
-                    old_members,
-                    new_members,
+                    old_members: members.last_members().to_vec(),
+                    new_members: change.members.clone(),
                     requested: change.from,
                     since,
                     until,
                     outcomes,
                     last_change: LastChange::of(&members),
-                    involved: members
-                        .changes
-                        .iter()
-                        .flat_map(|change| &change.members)
-                        .chain(&members.initial)
-                        .cloned()
-                        .collect(),
+                    involved: proposed.chain(&members.initial).cloned().collect(),
                 })
             }
             _ => None,

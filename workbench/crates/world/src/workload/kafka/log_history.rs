@@ -56,11 +56,25 @@ impl LogOperation<'_> {
         if let LogAction::Poll(polled) = &self.action { polled } else { &[] }
     }
 
+    /// The entries that the operation returned for `key`. Empty unless it was a poll.
+    pub fn entries(&self, key: usize) -> impl Iterator<Item = &(i64, LogMessage)> {
+        self.polled().iter().filter(move |(other, _)| *other == key).flat_map(|(_, all)| all)
+    }
+
     /// The messages that the operation returned at `offset`. Empty unless it was a poll.
     pub fn returned(&self, key: usize, offset: i64) -> impl Iterator<Item = &LogMessage> {
-        let entries = self.polled().iter().filter(move |(other, _)| *other == key);
-        let entries = entries.flat_map(|(_, all)| all);
-        entries.filter(move |(other, _)| *other == offset).map(|(_, message)| message)
+        self.entries(key).filter(move |(other, _)| *other == offset).map(|(_, message)| message)
+    }
+
+    /// Each key in the reply to a send or a poll, with its highest offset. The offset is `None` if a poll returned no
+    /// messages for the key.
+    pub fn highest_offsets(&self) -> impl Iterator<Item = (usize, Option<i64>)> {
+        let sent = match self.action {
+            LogAction::Send { key, offset: Some(offset), .. } => Some((key, Some(offset))),
+            _ => None,
+        };
+        let highest = |entries: &Entries| entries.iter().map(|(offset, _)| *offset).max();
+        self.polled().iter().map(move |(key, entries)| (*key, highest(entries))).chain(sent)
     }
 
     /// Whether the operation is a send or a poll.

@@ -89,11 +89,8 @@ impl Keys {
                 keys.rejections.entry(node).or_default().push((key.0, at));
             } else if wrote {
                 let is_blind = done == Done::Wrote;
-                let before = keys
-                    .keys
-                    .entry(key.clone())
-                    .or_default()
-                    .write(&key.0, &node, at, value, is_blind);
+                let counted = keys.keys.entry(key.clone()).or_default();
+                let before = counted.write(&key.0, &node, at, value, is_blind);
                 let change = KeyChange { key, sent, at, wrote: value, before, is_blind };
                 keys.changes.entry(node).or_default().push(change);
             }
@@ -315,14 +312,10 @@ impl ReaderView<'_> {
         self.keys.iter().any(|(other, ..)| *other == key)
     }
 
-    pub fn sum(&self) -> Option<i64> {
-        self.keys.iter().try_fold(0_i64, |sum, (_, _, value)| sum.checked_add(*value))
-    }
-
     /// A clue if the sum that the reader returned differs from the sum that it had read.
     pub fn altered(&self, returned: i64) -> Option<Clue> {
-        let read = self.sum().filter(|read| *read != returned)?;
-        if self.keys.iter().any(|(_, known, _)| known.wrote) {
+        let read = self.keys.iter().try_fold(0_i64, |sum, (.., value)| sum.checked_add(*value))?;
+        if read == returned || self.keys.iter().any(|(_, known, _)| known.wrote) {
             return None;
         }
         let at = self.keys.iter().map(|(_, known, _)| known.replied).max()?;

@@ -159,7 +159,10 @@ impl LogAnomaly<'_> {
                 let reader = operation(reader);
                 vec![("value", Edn::from(*message)), ("writer", writer), ("reader", reader)]
             }
-            LogFault::WrongCommit(wrong) => wrong.to_edn(),
+            LogFault::WrongCommit(WrongCommit { listed, commit, .. }) => {
+                let committed = commit.map_or(Edn::Nil, |commit| Edn::Int(commit.offset));
+                vec![("listed", listed.map_or(Edn::Nil, Edn::Int)), ("committed", committed)]
+            }
             LogFault::Jump { step, from, to, delta, operations } => {
                 let skipped = log.between(from.1, to.1).iter().map(|(_, messages)| messages[0]);
                 let mut fields = vec![];
@@ -229,13 +232,6 @@ impl WrongCommit<'_> {
     /// Whether an offset was committed, but the node listed a lower offset or none.
     pub fn is_forgotten(&self) -> bool {
         self.commit.is_some_and(|commit| self.listed.is_none_or(|listed| listed < commit.offset))
-    }
-
-    /// The anomaly's fields in `results.edn`.
-    pub fn to_edn(self) -> Vec<(&'static str, Edn)> {
-        let offset = |offset: Option<i64>| offset.map_or(Edn::Nil, Edn::Int);
-        let committed = self.commit.map(|commit| commit.offset);
-        vec![("listed", offset(self.listed)), ("committed", offset(committed))]
     }
 }
 

@@ -72,12 +72,11 @@ fn all<'a>(history: &'a LogHistory<'a>) -> BTreeMap<usize, Vec<Commit<'a>>> {
                     |key| positions.get(key).copied().or_else(|| after(key)).unwrap_or(0);
                 *positions = keys.iter().map(|key| (*key, position(key))).collect_compact();
             }
-            LogAction::Poll(polled) if poll.ending() == Kind::Ok => {
-                for (key, entries) in polled {
-                    let highest = entries.iter().map(|(offset, _)| *offset).max();
+            LogAction::Poll(_) if poll.ending() == Kind::Ok => {
+                for (key, highest) in poll.highest_offsets() {
                     let Some(offset) = highest.map(|highest| highest.max(0)) else { continue };
-                    commits.entry(*key).or_default().push(Commit { poll, offset });
-                    let position = positions.entry(*key).or_default();
+                    commits.entry(key).or_default().push(Commit { poll, offset });
+                    let position = positions.entry(key).or_default();
                     *position = offset.saturating_add(1).max(*position);
                 }
             }

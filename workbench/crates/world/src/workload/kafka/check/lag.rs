@@ -62,20 +62,11 @@ pub fn worst(history: &LogHistory) -> Option<PollLag> {
 fn known(history: &LogHistory) -> Vec<Vec<(i64, Time)>> {
     let mut known: Vec<Vec<(i64, Time)>> = vec![vec![]; history.keys.len()];
     for operation in &history.operations {
-        let mut add = |key: usize, offset: i64| {
+        for (key, offset) in operation.highest_offsets() {
+            let Some(offset) = offset else { continue };
             if known[key].last().is_none_or(|(highest, _)| *highest < offset) {
                 known[key].push((offset, operation.completion.time));
             }
-        };
-        match &operation.action {
-            LogAction::Send { key, offset: Some(offset), .. } => add(*key, *offset),
-            LogAction::Poll(polled) => {
-                for (key, entries) in polled {
-                    let highest = entries.iter().map(|(offset, _)| *offset).max();
-                    highest.into_iter().for_each(|highest| add(*key, highest));
-                }
-            }
-            LogAction::Send { offset: None, .. } | LogAction::Assign { .. } | LogAction::Crash => {}
         }
     }
     known

@@ -14,7 +14,7 @@ use super::log_client::poll;
 use crate::compact::CollectCompact;
 use crate::record::history::{Event, History, Kind};
 use crate::time::Time;
-use crate::workload::kafka::log_history::{LogAction, LogHistory};
+use crate::workload::kafka::log_history::LogHistory;
 use crate::workload::kafka::message::read_polled;
 use crate::workload::{FinalOperations, Request};
 
@@ -46,16 +46,9 @@ impl FinalOperations for FinalPolls {
         self.is_final.set(true);
         let history = LogHistory::read(main_phase);
         let mut highest = vec![None; history.keys.len()];
-        let mut see = |key: usize, offset: i64| highest[key] = highest[key].max(Some(offset));
         for operation in &history.operations {
-            match &operation.action {
-                LogAction::Send { key, offset: Some(offset), .. } => see(*key, *offset),
-                LogAction::Poll(polled) => {
-                    for (key, entries) in polled {
-                        see(*key, entries.iter().map(|(offset, _)| *offset).fold(-1, i64::max));
-                    }
-                }
-                _ => {}
+            for (key, offset) in operation.highest_offsets() {
+                highest[key] = highest[key].max(Some(offset.unwrap_or(-1)));
             }
         }
         let highest = history.keys.into_iter().zip(highest);

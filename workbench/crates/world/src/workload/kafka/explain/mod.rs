@@ -187,12 +187,7 @@ fn answers<'a>(anomaly: &LogAnomaly<'a>, log: &KnownLog<'a>) -> Vec<Sighting<'a>
         LogFault::LostWrite { message, writer, max_read, .. } => {
             // `max_read` is the poll that read furthest in the log. Take the message from that poll's own reply,
             // because other polls may have returned a different message at the same offset.
-            let entries = max_read
-                .polled()
-                .iter()
-                .filter(|(key, _)| *key == anomaly.key)
-                .flat_map(|(_, entries)| entries);
-            let read = entries.max_by_key(|(offset, _)| *offset);
+            let read = max_read.entries(anomaly.key).max_by_key(|(offset, _)| *offset);
             let read = read.map(|(offset, other)| (Some(*offset), other, *max_read));
             [send(message, writer)].into_iter().chain(read).collect()
         }

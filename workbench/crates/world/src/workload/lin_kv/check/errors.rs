@@ -6,7 +6,6 @@
 
 use super::key_history::{KeyAction, KeyOperation};
 use crate::error_code::ErrorCode;
-use crate::record::history::Kind;
 
 /// Yields each operation that got error 20 or 22, paired with an earlier operation that disproves the error, if any.
 pub fn judge<'a, 'h>(
@@ -22,9 +21,7 @@ pub fn judge<'a, 'h>(
             }
             (ErrorCode::PreconditionFailed, KeyAction::Cas { from, .. }) => {
                 let rivals = operations.iter().filter(|other| {
-                    other.action.writes().is_some_and(|value| value != from)
-                        && other.ending() != Kind::Fail
-                        && other.invocation.index < failed.end()
+                    other.possible_write(failed.end()).is_some_and(|value| value != from)
                 });
                 let settled = rivals.map(KeyOperation::end).max();
                 let last = earlier.next();

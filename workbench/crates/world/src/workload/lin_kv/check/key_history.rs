@@ -48,6 +48,11 @@ impl KeyOperation<'_> {
         end.map_or(usize::MAX, |event| event.index)
     }
 
+    /// The value that this operation may have written before the event at index `end`, if any.
+    pub fn possible_write(&self, end: usize) -> Option<&JsonValue> {
+        self.action.writes().filter(|_| self.ending() != Kind::Fail && self.invocation.index < end)
+    }
+
     /// Whether this operation succeeded before `other` was invoked.
     pub fn precedes(&self, other: &KeyOperation) -> bool {
         self.ending() == Kind::Ok && self.end() < other.invocation.index

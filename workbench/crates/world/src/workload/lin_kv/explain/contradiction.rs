@@ -58,9 +58,7 @@ fn is_contradiction(operations: &[KeyOperation], answers: &[usize], end: usize) 
     let mut useful: BTreeSet<&JsonValue> =
         answers.iter().filter_map(|index| operations[*index].action.needs()).collect_compact();
     let may_explain = |operation: &KeyOperation, useful: &BTreeSet<&JsonValue>| {
-        operation.invocation.index < end
-            && operation.ending() != Kind::Fail
-            && operation.action.writes().is_some_and(|value| useful.contains(value))
+        operation.possible_write(end).is_some_and(|value| useful.contains(value))
     };
     // Find the values whose writes could explain a result. For example, a read of 3 makes the value 3 useful. If there
     // is also a `cas` from 2 to 3, then 2 is useful too.

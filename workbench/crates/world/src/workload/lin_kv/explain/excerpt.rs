@@ -40,9 +40,7 @@ pub fn choose<T>(
     let others =
         operations.iter().filter(|other| other.invocation.index != failing.invocation.index);
     let sources = others.clone().filter(|other| {
-        other.action.writes().is_some_and(|value| Some(value) == found)
-            && other.ending() != Kind::Fail
-            && other.invocation.index < failing.end()
+        other.possible_write(failing.end()).is_some_and(|value| Some(value) == found)
     });
     let source = sources.max_by_key(|source| source.end());
     if let Some(source) = source {

@@ -48,17 +48,15 @@ impl Reason for BrokenCommit {
         };
         let first = self.committed.as_ref().map_or(*at, |(_, _, committed)| *committed);
         let mut paragraph = Paragraph::new(heading, first);
-        match &self.committed {
+        paragraph.line(match &self.committed {
             Some((offset, by, committed)) if is_forgotten => {
-                paragraph.line(format!(
-                    "{by} acknowledged the commit of offset {offset} at {committed}"
-                ));
+                format!("{by} acknowledged the commit of offset {offset} at {committed}")
             }
             Some((offset, ..)) => {
-                paragraph.line(format!("no client had committed an offset above {offset} by then"));
+                format!("no client had committed an offset above {offset} by then")
             }
-            None => paragraph.line("no client had committed an offset by then".to_owned()),
-        }
+            None => "no client had committed an offset by then".to_owned(),
+        });
         paragraph.line(match self.listed {
             Some(listed) => format!("{node} listed offset {listed} as committed at {at}"),
             None => format!("{node} omitted the key from its list of committed offsets at {at}"),

@@ -55,9 +55,10 @@ impl Reason for BrokenLog {
     }
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
-        let mut paragraph = Paragraph::new(self.heading(), self.at());
-        self.lines().into_iter().for_each(|line| paragraph.line(line));
-        self.overwrite.iter().for_each(|overwrite| paragraph.line(overwrite.in_words()));
+        let at = self.answers.iter().map(|answer| answer.asked).min().unwrap_or_default();
+        let mut paragraph = Paragraph::new(self.heading(), at);
+        paragraph.lines = self.lines();
+        paragraph.lines.extend(self.overwrite.as_ref().map(Overwrite::in_words));
         paragraph.grid = Some(self.log.grid());
         paragraph
     }
@@ -85,10 +86,6 @@ impl Reason for BrokenLog {
 }
 
 impl BrokenLog {
-    fn at(&self) -> Time {
-        self.answers.iter().map(|answer| answer.asked).min().unwrap_or_default()
-    }
-
     fn heading(&self) -> String {
         let key = cut(&self.key, ID);
         let [first, ..] = self.answers.as_slice() else { return format!("Key {key}") };
@@ -154,10 +151,8 @@ impl BrokenLog {
                     "a poll of {} that ended at {} went from {from} to {to}",
                     one.node, one.at
                 );
-                [jump]
-                    .into_iter()
-                    .chain(skipped.iter().map(|answer| answer.as_skipped(one)))
-                    .collect()
+                let skipped = skipped.iter().map(|answer| answer.as_skipped(one));
+                [jump].into_iter().chain(skipped).collect()
             }
             ("poll-skip" | "nonmonotonic-poll", [one, next, skipped @ ..]) => {
                 let LogAnswer { node, at, .. } = one;
@@ -167,10 +162,8 @@ impl BrokenLog {
                     next.at,
                     next.position()
                 );
-                [jump]
-                    .into_iter()
-                    .chain(skipped.iter().map(|answer| answer.as_skipped(next)))
-                    .collect()
+                let skipped = skipped.iter().map(|answer| answer.as_skipped(next));
+                [jump].into_iter().chain(skipped).collect()
             }
             ("nonmonotonic-send", [one, next]) => vec![
                 one.in_words(),
