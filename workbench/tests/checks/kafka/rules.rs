@@ -61,18 +61,21 @@ fn a_node_is_incomplete_only_if_it_never_returns_a_message() {
 }
 
 #[test]
-fn a_node_is_not_incomplete_if_its_client_was_replaced_during_the_final_polls() {
-    for successful_polls in [0, 1] {
+fn a_node_whose_client_was_replaced_is_incomplete_only_if_it_had_no_more_messages() {
+    let (first_page, nothing) = (json!({"1": [[0, 1]]}), json!({"1": []}));
+    for (reply, is_incomplete) in [(None, false), (Some(first_page), false), (Some(nothing), true)]
+    {
         let mut logs = Logs::of_final_phase();
         logs.send(0, "1", 1, 0);
-        logs.poll(0, json!({"1": [[0, 1]]}));
+        logs.send(0, "1", 2, 1);
+        logs.poll(0, json!({"1": [[0, 1], [1, 2]]}));
         logs.assign(1, &["1"]);
-        (0..successful_polls).for_each(|_| logs.poll(1, json!({"1": []})));
+        reply.iter().for_each(|reply| logs.poll(1, reply.clone()));
         let poll = logs.invoke(1, "poll", json!([["poll"]]));
         logs.complete(poll, Err(Kind::Info));
         // Process 3 replaces process 1 at n1, and has no keys to poll.
         logs.poll(3, json!({}));
-        assert!(logs.results().incomplete.is_empty(), "{successful_polls}");
+        assert_eq!(!logs.results().incomplete.is_empty(), is_incomplete, "{reply:?}");
     }
 }
 

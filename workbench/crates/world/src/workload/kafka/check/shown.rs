@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::compact::CollectCompact;
 use crate::record::history::{Kind, Process};
-use crate::workload::kafka::log_history::{LogAction, LogHistory};
+use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
 use crate::workload::kafka::message::LogMessage;
 
 /// What the polls of each node returned.
@@ -13,21 +13,28 @@ use crate::workload::kafka::message::LogMessage;
 pub struct ShownLogs<'a> {
     /// The offsets and messages that each node returned, keyed by `(key, node)`.
     messages: BTreeMap<(usize, usize), BTreeSet<(i64, &'a LogMessage)>>,
-    /// The nodes that answered a poll from one of the `final_readers`. Only they are checked for missing messages.
+    /// The nodes that had the chance to return every message in the final phase. Other nodes aren't checked.
     pub nodes: BTreeSet<usize>,
 }
 
 impl<'a> ShownLogs<'a> {
     pub fn new(history: &'a LogHistory<'a>) -> ShownLogs<'a> {
         let mut shown = ShownLogs { messages: BTreeMap::new(), nodes: BTreeSet::new() };
-        let readers = final_readers(history);
+        let assigned = final_processes(history, |operation| operation.invocation.f == "assign");
+        let replaced = final_processes(history, |operation| operation.ending() == Kind::Info);
         for operation in &history.operations {
             let LogAction::Poll(polled) = &operation.action else { continue };
             for (key, entries) in polled {
                 let entries = entries.iter().map(|(offset, message)| (*offset, message));
                 shown.messages.entry((*key, operation.node)).or_default().extend(entries);
             }
-            if readers.contains(&operation.process) && operation.ending() == Kind::Ok {
+            // After a timeout, a client is replaced by a client without keys, so its node isn't asked again. Such a
+            // node counts only if it had already replied that it has no more messages.
+            let is_at_end = polled.iter().all(|(_, entries)| entries.is_empty());
+            if operation.ending() == Kind::Ok
+                && assigned.contains(&operation.process)
+                && (is_at_end || !replaced.contains(&operation.process))
+            {
                 shown.nodes.insert(operation.node);
             }
         }
@@ -65,17 +72,8 @@ impl<'a> ShownLogs<'a> {
     }
 }
 
-/// The processes that polled every log throughout the final phase.
-/// A process is excluded if one of its final operations had an unknown outcome. A new process then replaces it, but has
-/// no keys assigned. So the node is never asked for the remaining messages.
-fn final_readers(history: &LogHistory) -> BTreeSet<Process> {
-    let mut readers = BTreeSet::new();
-    for operation in history.operations.iter().filter(|operation| operation.invocation.is_final) {
-        if operation.ending() == Kind::Info {
-            readers.remove(&operation.process);
-        } else if matches!(operation.action, LogAction::Assign { .. }) {
-            readers.insert(operation.process);
-        }
-    }
-    readers
+/// The processes that have a matching operation in the final phase.
+fn final_processes(history: &LogHistory, matches: fn(&LogOperation) -> bool) -> BTreeSet<Process> {
+    let finals = history.operations.iter().filter(|operation| operation.invocation.is_final);
+    finals.filter(|operation| matches(operation)).map(|found| found.process).collect_compact()
 }
