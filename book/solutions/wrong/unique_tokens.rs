@@ -83,7 +83,7 @@ impl Server {
         *count * (peers.len() as u64 + 1) + index
     }
 
-    /// Takes the lock, even from a holder, who first gets `LEASE` to finish. Fails if the lock changes in the meantime.
+    /// Takes the lock. If it is held, first gives the holder time to finish. Fails if the lock changes in the meantime.
     async fn acquire(&self) -> Result<Response> {
         let lock = self.read().await?;
         if lock.is_held {

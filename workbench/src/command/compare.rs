@@ -30,7 +30,8 @@ pub struct CompareArguments {
     #[arg(long, value_name = "NUMBER", default_value_t = 200, value_parser = whole(1..=u64::MAX))]
     seeds: u64,
 
-    /// The commands to suggest for reproducing a run, one per stage. The seed is added [default: the executables]
+    /// The commands to suggest for reproducing a run, one per stage. The run's seed is added to each command [default:
+    /// run each executable directly]
     #[arg(long, num_args = 2, value_names = ["FROM", "TO"])]
     reproduce_with: Vec<String>,
 

@@ -25,7 +25,7 @@ use crate::options::words::has;
 /// How many seeds a stage must pass.
 const SEEDS: u64 = 100;
 
-/// Challenges with `--churn` need more seeds, because their runs are short and few of them may expose a bug.
+/// Challenges with `--churn` need more seeds. Their runs are short, so each run is less likely to expose a bug.
 const CHURN_SEEDS: u64 = 1000;
 
 const MAX_REASON_CHARS: usize = 60;

@@ -127,7 +127,7 @@ pub fn telling(run: &MessageWindow) -> Window {
     busiest_window(run, &Explanation::default()).0
 }
 
-/// The outcome of the operation `f`, given its `reply`. The operation is built with no argument. See [`after_reply`].
+/// The outcome of the operation `f`, given its `reply`. Assumes that the request had no value. See [`after_reply`].
 pub fn outcome(
     session: &dyn Session,
     f: &str,

@@ -24,8 +24,8 @@ pub(super) const LIVENESS_WORKLOADS: &str = "lin-kv, txn-list-append and unique-
 /// The range of `--liveness`, in seconds. A shorter check could not try every kind of operation.
 const LIVENESS_SECONDS: std::ops::RangeInclusive<f64> = 1.0..=600.0;
 
-/// The smallest allowed `--max-downtime`. A healthy cluster could exceed a lower limit: each node gets one request per
-/// `PROBE_INTERVAL`, and in some designs only the leader accepts requests.
+/// The smallest allowed `--max-downtime`. Each node gets one request per `PROBE_INTERVAL`. If only the leader accepts
+/// requests, even a healthy cluster has such gaps between successes.
 const MIN_DOWNTIME_MILLIS: u64 = PROBE_INTERVAL.as_millis() as u64;
 
 /// The largest `--clock-skew`: an hour.
@@ -42,10 +42,10 @@ pub(crate) struct AddedFlags {
     #[serde(skip)]
     pub churn: bool,
 
-    /// With --churn, make a quarter of the seeds run a race: a planned interleaving of requests and faults.
-    /// --write-free-reads adds a race that tests reads, and --max-disk-overhead adds a race that tests snapshots. Each
-    /// added race uses an eighth of the seeds. In lin-kv, --consensus also requires reads to find every key that
-    /// has been written. --consensus=false turns the flag off (not in Maelstrom)
+    /// Add tests for consensus algorithms. In lin-kv, a read must not report a written key as missing. With --churn, a
+    /// quarter of the seeds run a race, which is a planned interleaving of requests and faults. With
+    /// --write-free-reads, another eighth test reads. With --max-disk-overhead, another eighth test snapshots.
+    /// --consensus=false turns the flag off (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = FAULTS)]
     pub consensus: bool,
@@ -80,8 +80,9 @@ pub(crate) struct AddedFlags {
     #[serde(serialize_with = "settings::in_seconds")]
     pub liveness: Option<Duration>,
 
-    /// Make --liveness test one random node, with all nodes connected. That node has twice as long to answer. If only
-    /// your leader accepts requests, a follower is allowed to reject them (not in Maelstrom)
+    /// Make --liveness test one random node, with all nodes connected. That node must answer within twice the
+    /// --liveness time. A follower may reject requests if your design accepts them only at the leader (not in
+    /// Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = CHECKS)]
     pub probe_one_node: bool,

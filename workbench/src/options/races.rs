@@ -25,7 +25,8 @@ const SEEDS_PER_FEATURE_RACE: u64 = 8;
 const NAMED_RACE_REMAINDER: u64 = 3;
 
 /// Seeds cycle through this list, so that even a short range of seeds includes every listed race. Some races find a bug
-/// only if they happen to guess the leader and its timeouts. Those races are repeated, to give them more chances.
+/// only if their timing happens to match the server's elections and timeouts. Those races are repeated, to give them
+/// more chances.
 const TURNS: [Race; 14] = [
     Blackout,
     Duel,
@@ -131,7 +132,7 @@ impl Options {
         }
         // With five nodes, a stale leader can keep one follower while the other three form a majority.
         self.limit_nodes(if race == StaleLeader { 5 } else { MIN_NODES });
-        // A race needs all of its nodes, so none of them is a spare.
+        // A race needs all of its nodes, so all of them start as members of the cluster.
         let nodes = self.nodes.count();
         self.added_mut().initial_members.iter_mut().for_each(|members| *members = nodes);
         if self.may_draw("time_limit") {

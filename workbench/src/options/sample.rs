@@ -139,7 +139,7 @@ impl Options {
     ///
     /// - The run has a scenario.
     /// - The run has a latency limit. Every randomised option would change the measured latency.
-    /// - A limit on messages, bytes or hot keys follows `--draw`, as in `--draw --max-msgs-per-op 30`. The user wants
+    /// - A limit on messages, bytes or hot keys is typed after `--draw`, such as `--max-msgs-per-op 30`. The user wants
     ///   every run to check that limit, but a randomised run would ignore it.
     pub(super) fn is_drawing(&self) -> bool {
         let limits_latency = self.targets.max_latency.or(self.targets.max_median_latency).is_some();

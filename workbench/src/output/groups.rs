@@ -31,7 +31,7 @@ pub struct RunGroups {
     warned: BTreeMap<String, FailedRuns>,
     /// Whether any valid run had a kill that could have revealed lost state.
     has_tried_restarts: bool,
-    /// Whether partitions could be the cause in every run that failed with missing values. `None` if no run did.
+    /// Whether partitions could explain all the runs that failed with missing values. `None` if no run failed that way.
     blames_partitions: Option<bool>,
 }
 

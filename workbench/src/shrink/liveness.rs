@@ -102,7 +102,8 @@ impl Case {
             .map_or(start, |step| step.at + Duration::from_millis(1))
             .max(start + check.length());
         let steps = self.scenario.steps.iter().cloned().chain(faults).chain(later);
-        // The new steps extend the main phase. End the old delays at `faults_end`, so they don't affect the new steps.
+        // The new steps make the scenario longer. End all earlier faults by `faults_end`, so they don't affect these
+        // steps.
         let mut case = self.retimed(|time| time.min(faults_end)).with_steps(steps.collect());
         case.scenario.time_limit = Some(end);
         case.scenario.final_time.take_if(|time| *time <= end);
@@ -128,8 +129,8 @@ impl Case {
 
     /// The longest outage that shrinking may produce, or `None` if there is no limit.
     ///
-    /// In a run with a liveness check, every outage ends, so a correct server may wait for a node to return. A longer
-    /// outage would make that server's requests fail, and shrinking could mistake this for the original bug.
+    /// In a run with a liveness check, every outage ends, so a correct server may wait for a node to return. If
+    /// shrinking lengthened an outage, that server's requests would fail, which looks like the original bug.
     pub(super) fn max_outage(&self, failure: FailureKind) -> Option<Duration> {
         let applies = failure == FailureKind::Found(Finding::FAILURES)
             && self.options.added().liveness.is_some();

@@ -21,9 +21,9 @@
 //! `passes` module defines their order. Where possible, random losses, duplicates and latencies are first replaced by
 //! explicit faults of single messages, so that those faults can be removed one by one too.
 //!
-//! The result is a local minimum at best. [`MAX_RUNS`] and [`MAX_MESSAGES`] limit work, not time,
-//! so a busy machine finds the same run unless the caller stops the search. A run that only missed
-//! a performance target is not shrunk, because targets apply to a whole run.
+//! The result is a local minimum at best. [`MAX_RUNS`] and [`MAX_MESSAGES`] limit work, not time, so the result doesn't
+//! depend on the machine's speed, unless the caller stops the search. A run that only missed a performance target is
+//! not shrunk, because targets apply to a whole run.
 //!
 //! Real processes are too slow to try one candidate at a time. For them, `parallel` runs the candidates of many passes
 //! at once.
@@ -94,7 +94,7 @@ pub struct Shrunk {
     /// The flags, seed and scenario of the run.
     pub case: Case,
     /// How the run fails. The original run failed in the same way, with one exception. If a reconfiguration stalled,
-    /// the cluster may get stuck without that reconfiguration too. The failure then becomes a failed liveness check.
+    /// the shrinker tries to remove it. If the cluster still gets stuck, the failure becomes a failed liveness check.
     pub failure: FailureKind,
     /// A description of the original run's size.
     pub from: String,

@@ -55,8 +55,8 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
 
 /// The remark to print if a node has called a service, such as `lin-kv`, in a test of consensus.
 ///
-/// A liveness check suggests that the run tests consensus. But tests of atomic commit can have a liveness check too,
-/// and they are allowed to use services. Returns `None` if the run might be such a test.
+/// We assume that a run with a liveness check tests consensus. The exception is a run that might test atomic commit: it
+/// may use services, so this function returns `None` for it.
 pub fn remark_on_service_call(options: &Options) -> Option<String> {
     let may_be_atomic_commit = options.targets.excuse_outages || options.scenario.is_some();
     let is_about_consensus = options.added().churn || !may_be_atomic_commit;

@@ -212,8 +212,8 @@ impl Raft {
         indexes.push(self.last_index());
         indexes.sort();
         let index = indexes[indexes.len() - majority(&self.node)];
-        // A follower can acknowledge `index` but keep a deposed leader's newer state. This happens only if `index` is
-        // from an earlier term. No client is waiting for such an index, so committing it has no effect.
+        // A follower may acknowledge `index` but keep a later state that a deposed leader sent it. This happens only if
+        // `index` is from an earlier term. No client is waiting for such an index, so committing it has no effect.
         self.commit(index);
     }
 

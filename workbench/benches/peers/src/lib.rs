@@ -120,7 +120,8 @@ pub fn address(host: u8) -> SocketAddr {
 }
 
 /// The shared `main` of the simulators. The command line gives the number of seeds and the mean latency in
-/// milliseconds. Calls `run` with each seed and the maximum latency, and prints the total number of messages.
+/// milliseconds. Calls `run` with each seed and the maximum latency (twice the mean), and prints the total number of
+/// messages.
 pub fn sweep(run: fn(u64, Duration)) {
     let number = |index| std::env::args().nth(index)?.parse::<u64>().ok();
     let (seeds, latency) = number(1).zip(number(2)).expect("two numbers: seeds and latency");

@@ -2,7 +2,7 @@
 //!
 //! The expanded command line has the challenge's flags, then any `--draw`, then the user's flags. Later flags override
 //! earlier ones, and `--draw` randomises only the flags before it. So the user's values stay fixed. For example,
-//! the first command line below expands to the second:
+//! `sweep` implies `--draw`, so the first command line below expands to the second:
 //!
 //! ```text
 //! sweep --rate 20 --challenge broadcast-3b

@@ -112,7 +112,7 @@ impl<'a> SweepExample<'a> {
             ..SweepExample::new(self.nodes, self.node, options, self.sweep)
         };
         self.discard();
-        // Ignore the error, because the previous example may not have been shrunk.
+        // Ignore the error, because the file exists only if the previous example was shrunk.
         let _ = fs::remove_file(self.sweep.path().join("scenario.toml"));
         let is_excused = run.as_ref().is_some_and(has_only_too_few_successes);
         if let Some(why) = outcome.why_not_shrinkable().or(is_excused.then_some(TOO_FEW_SUCCESSES))

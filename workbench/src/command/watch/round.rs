@@ -1,8 +1,8 @@
 //! One *round*: the work that `watch` does after each change to a Rust stage or to a program given with `--bin`.
 //!
-//! A round *sweeps*: it runs many seeds. At the first failure, it pauses the sweep to shrink and report the failure.
-//! A stage's round first builds the stage and shows the run of one seed. A program's round starts with the sweep,
-//! because waiting for a single run of real processes would take too long.
+//! A round *sweeps*: it runs many seeds. At the first failure, it pauses the sweep to shrink and report the failure. A
+//! stage's round first builds the stage and shows the run of one seed. A program's round starts with the sweep, because
+//! its runs take real time, and a sweep runs many at once.
 
 use std::fs;
 use std::ops::ControlFlow;

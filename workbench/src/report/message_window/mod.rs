@@ -240,7 +240,7 @@ impl MessageWindow {
     /// The time of the last known event. This may be after the last client operation, because nodes can still send
     /// messages, write to their logs or crash after that.
     pub(super) fn end(&self) -> Time {
-        /// Pictures round times down, so this margin keeps the last event inside the window.
+        /// Times are rounded down in pictures, so this margin keeps the last event inside the window.
         const MARGIN: Duration = Duration::from_millis(1);
         let events = self.node_events().into_iter().map(|event| event.at + MARGIN);
         let ends = self.messages.iter().filter_map(|message| message.fate.time());

@@ -40,8 +40,8 @@ const MAX_LINES: usize = 40;
 /// higher than `MAX_LINES`, because a single leader election takes several events.
 const MAX_FOLDED_LINES: usize = 60;
 
-/// How many messages an abridged story keeps before a *symptom*, which is an event that reveals the violation.
-/// The same limit applies to the number of symptoms whose messages are kept.
+/// How many messages an abridged story keeps before a *symptom*, which is an event that reveals the violation. It also
+/// limits the number of such symptoms.
 const ESSENTIAL_MESSAGES: usize = 3;
 
 /// Descriptions of crashes and faults are truncated to this length, because a partition can list very many nodes.
@@ -55,8 +55,8 @@ struct Source<'a> {
     /// The operations that are part of the violation, identified by the indexes of their invocation events.
     failing: Vec<usize>,
     symptoms: Vec<Symptom>,
-    /// Whether the violation is a missing value. If so, the cause is an undelivered message, which may be much older
-    /// than the symptoms. The story then doesn't highlight the messages just before the symptoms.
+    /// Whether a read was missing a value. If so, the cause is an undelivered message, which may be much older than the
+    /// read. So the messages just before the read aren't highlighted.
     is_about_value: bool,
     /// The events that can have led to the symptoms. `None` if any event may matter.
     past: Option<CausalPast>,
@@ -249,8 +249,8 @@ impl<'a> Source<'a> {
         rules: &FoldRules,
     ) -> (Vec<Line>, Option<String>) {
         let (all, nodes) = (&self.messages, &self.message_window.info.nodes);
-        // Highlight the messages that led to each symptom. If the story has room to list every message of the main
-        // phase, do this only for claims and crashes.
+        // Highlight the messages that led to each symptom. If all messages before the final phase are listed anyway,
+        // skip the symptoms that are operations.
         let is_listed = messages::listed_until(all, self.history).is_some();
         let mut symptoms = if self.is_about_value { vec![] } else { self.symptoms.clone() };
         symptoms.retain(|symptom| !is_listed || symptom.invoked.is_none());

@@ -9,7 +9,7 @@ use crate::shrink::minimize::{minimize, thin_out};
 use crate::shrink::search::{Over, Search};
 
 impl<J: Judge> Search<J> {
-    /// Assigns each operation to a fixed node, rather than to a client. The search can't remove nodes until then.
+    /// Assigns each operation to a fixed node, rather than to a client. This must happen before nodes can be removed.
     pub fn pin_operations(&mut self) -> Result<(), Over> {
         let as_planned = self.best.with_operations_at_nodes();
         if as_planned != self.best && !self.keep_if_fails_as_slow(as_planned)? {

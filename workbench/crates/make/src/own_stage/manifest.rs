@@ -9,7 +9,7 @@ use super::name::crate_name;
 use crate::build::simulation_of;
 use crate::workspace::{STAGE_TABLE, challenge_comment, value_at};
 
-const PREVIOUS_COMMENT: &str = "# What `make diff` and `make compare` compare it with.";
+const PREVIOUS_COMMENT: &str = "# The baseline for `make diff` and `make compare`.";
 
 pub(super) struct Manifest(pub String);
 

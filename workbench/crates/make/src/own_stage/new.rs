@@ -19,8 +19,8 @@ pub struct NewStage<'a> {
     pub name: &'a str,
     /// The stage or the solution to copy. If this is `None`, the new stage starts from scratch.
     pub from: Option<&'a str>,
-    /// The name of the challenge that the new stage must pass. If this equals `from`, the new stage has the same
-    /// challenge as the original.
+    /// The name of the challenge that the new stage must pass. To keep the original's challenge, pass the same name as
+    /// in `from`.
     pub challenge: &'a str,
 }
 

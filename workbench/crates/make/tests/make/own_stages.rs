@@ -42,7 +42,7 @@ workspace = true
 const STAGE_TABLE: &str = "[package.metadata.stage]
 # Its challenge: the flags of echo. More flags may follow the bracket.
 flags = \"$(echo)\"
-# What `make diff` and `make compare` compare it with.
+# The baseline for `make diff` and `make compare`.
 previous = \"echo\"
 ";
 

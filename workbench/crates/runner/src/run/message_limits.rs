@@ -39,7 +39,7 @@ pub struct MessageLimits {
 
 impl MessageLimits {
     const MAX_EXAMPLES: usize = 8;
-    /// Reading the queue's length takes a lock, so it is read only once per this many messages.
+    /// The number of messages between checks of the queue's length. Each check takes a lock, so they must be rare.
     const QUEUE_INTERVAL: u64 = 256;
     /// Requests show the cause of a storm better than replies do, so `examples` skips up to this many replies.
     const MAX_SKIPPED_REPLIES: u64 = 1000;

@@ -26,8 +26,8 @@ pub struct Clocks {
     /// How many times the monotonic clock has been read. Each reading advances that clock by a nanosecond. The count is
     /// never reset, because a reset could make a sleep seem shorter than it was.
     ///
-    /// A nanosecond is tiny on purpose. A blocking call such as `recv_timeout` keeps reading the clock until its
-    /// deadline. At a nanosecond per reading, that takes so long that the workbench usually reports the blocked thread.
+    /// The step is tiny so that the workbench can detect blocking calls. A call such as `recv_timeout` keeps reading
+    /// the clock until its deadline. With a larger step, the call would soon return and go unnoticed.
     monotonic_readings: u64,
     /// The last wall clock reading, measured from `EPOCH` and without any clock skew. It may be ahead of `elapsed`.
     last_wall: Duration,

@@ -221,8 +221,8 @@ impl Network {
         self.faults.places()
     }
 
-    /// How many messages `src` has sent to `dest`. The result can be too low, because the network doesn't always count.
-    /// It counts while its conditions are random, while it has planned faults left, or while it tracks latencies.
+    /// How many messages `src` has sent to `dest`. The result can be too low: messages are counted only while the
+    /// conditions are random, planned faults remain, or latencies are being tracked.
     pub fn sent(&self, src: Endpoint, dest: Endpoint) -> u64 {
         self.links.get(&(src, dest)).map_or(0, |link| link.sent)
     }

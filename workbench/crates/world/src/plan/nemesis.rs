@@ -83,8 +83,8 @@ mod tests {
         assert!((9.5..10.5).contains(&mean), "a gap is {mean} s on average");
     }
 
-    /// A seed must give the same ring in every release. With more than five nodes, the ring depends on many shuffles,
-    /// so it is easy to change by accident.
+    /// A seed must give the same partitions in every release. A large ring-shaped partition is built from many
+    /// shuffles, so it is easy to change by accident.
     #[test]
     fn a_released_seed_keeps_its_large_ring() {
         let first = Nemesis::new(NodeNames::numbered(7), Duration::from_secs(10), 3).next();

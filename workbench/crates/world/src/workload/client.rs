@@ -13,7 +13,7 @@ use crate::json::fields::{Fields, is_whole_number, raw, string, value_in_words};
 use crate::json::value::{JsonValue, plain_string};
 use crate::record::history::{Failure, Kind, Value};
 
-/// Executes the operations of one process in the history. If an operation's outcome is unknown, the client is replaced.
+/// Executes operations, one at a time. If an operation's outcome is unknown, a new client replaces this one.
 pub trait Client {
     /// Called just before a planned request is invoked, so that the client can adapt it based on earlier replies.
     fn prepare(&mut self, _request: &mut Request) {}

@@ -27,14 +27,14 @@
 //! | `copies` | for each value: the indexes of the messages that carry it to a node; differences |
 //! | `logs` | the Kafka-style logs that clients have seen, if any; see `TraceLogs` in `../logs.rs` |
 //! | `states` | the known state of nodes, disks and services, if any: objects with `of` (a node or a service, as in `routes`), `kind`, `changes` and `after`; see `states.rs` |
-//! | `violation` | the run's first violation, if the last event that reveals it is in the window; see `violation.rs` |
+//! | `violation` | the run's first violation, if the window contains its last event; see `violation.rs` |
 //! | `left_out` | how many messages were cut off the end to limit the trace's size |
 //!
 //! A `fate` is `d` (delivered), `p` (dropped by a partition), `l` (lost through `--loss`), `m` (missed by a node that
 //! was down) or `u` (still under way when the run ended). A `u` message ends when the trace ends.
 //!
-//! JavaScript would alter some values, such as a number of 20 digits. Such a value is stored as `{"": "its text"}`.
-//! If a body can't be split into fields, its shape is `[]`. Its only value is then its text, truncated if very long.
+//! JavaScript would alter some values, such as a number of 20 digits. Such a value is stored as `{"": "its text"}`. If
+//! a body can't be split into fields, its shape is `[]`. `fields` then holds the body's text, truncated if very long.
 
 mod standings;
 mod states;

@@ -125,8 +125,8 @@ impl TraceTrack {
     /// Adds a change, unless the value stays the same. Returns how many bytes it has added.
     fn push(&mut self, time: i64, after: Option<i64>, json: String) -> usize {
         let is_same_instant = self.changes.last().is_some_and(|(last, _)| *last == time);
-        // Don't let `after` decrease within an instant, or the changes would appear out of order. It could otherwise
-        // decrease because messages outside the trace's time window have the index -1.
+        // Keep the changes of one instant in order, even if some of them follow a message that isn't in the trace. Such
+        // a message has the index -1.
         let after = after.max(self.after.last().copied().filter(|_| is_same_instant));
         if self.kind != "logged" {
             if is_same_instant && after == self.after.last().copied() {

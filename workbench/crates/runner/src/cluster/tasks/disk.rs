@@ -19,10 +19,10 @@ const WRITE_BACK: Duration = Duration::from_secs(1);
 /// could exhaust memory.
 const MAX_SEPARATE_WRITES: usize = 16;
 
-/// How many bytes a replay shows from each end of a long value, while there is room for detail.
+/// How many bytes a replay shows from each end of a long value, until the state log grows too large.
 const DETAILED_BYTES: usize = 2_000;
 
-/// Replaces `DETAILED_BYTES` when there is no room for detail.
+/// Replaces `DETAILED_BYTES` once the state log has grown too large.
 const EXCERPT_BYTES: usize = 20;
 
 /// A disk's durable contents, and the writes that have not been synced yet.

@@ -135,9 +135,8 @@ impl Ports {
                 self.log_stderr();
             }
             if self.wiring.finds_stray_tasks {
-                // Tasks started with `tokio::spawn` are "strays": tokio knows about them, but `spawn_count` doesn't.
-                // If the number of strays changes during a poll, the node has spawned one, since no other task can end
-                // in the meantime.
+                // Tasks started with `tokio::spawn` are "strays": tokio knows about them, but `spawn_count` doesn't. No
+                // other task can end during a poll. So if the number of strays changes, the node must have spawned one.
                 let counted =
                     self.spawn_count.get().map_or(0, |count| count.load(Ordering::Relaxed));
                 let strays = self.runtime.metrics().num_alive_tasks().wrapping_sub(counted);

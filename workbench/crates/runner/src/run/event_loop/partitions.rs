@@ -46,7 +46,7 @@ impl EventLoop<'_> {
     }
 
     pub(super) fn plan_act(&mut self) {
-        // In a very large cluster, sampling a partition can take seconds.
+        // In a very large cluster, sampling a partition can take seconds, which mustn't count as a stall.
         if let Some((time, act)) = self.watchdog.without_rounds(|| self.plan.next_action()) {
             self.queue.add(self.instant(time), Scheduled::NemesisAction(time, act));
         }

@@ -1,4 +1,4 @@
-//! Builds the steps of a race. A race refers to groups of nodes, and the planner maps these groups to actual nodes.
+//! Builds the steps of a race. Each race is written in terms of groups, and the planner assigns nodes to the groups.
 
 use std::ops::Range;
 use std::time::Duration;

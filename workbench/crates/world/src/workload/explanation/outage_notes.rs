@@ -11,8 +11,8 @@ use crate::time::Time;
 /// How many outages a paragraph describes. The others are only counted.
 const MAX_DESCRIBED: usize = 3;
 
-/// How long after its end a pause can still be blamed for a violation. A paused node loses no state, so the effects of
-/// a pause don't last.
+/// A pause can explain a violation for this long after the node resumes. A paused node loses no state, so the effects
+/// of a pause don't last.
 const PAUSE_MATTERS_FOR: Duration = Duration::from_secs(5);
 
 /// Describes the `outages` that may explain a violation. `suspects` lists the nodes involved, each with a cutoff time.

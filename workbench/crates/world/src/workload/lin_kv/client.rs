@@ -118,9 +118,8 @@ impl Session for KeySession {
         }
     }
 
-    /// Returns a request that tests whether the cluster is available: a read, a write of 0, or a `cas` from 0 to 0.
-    /// The `cas` expects 0 because that is the value that the write stores.
-    /// The series normally starts with the read. If there is no key to read yet, it starts with the write.
+    /// Returns a request that tests whether the cluster is available. As `turn` increases, the requests cycle through a
+    /// read, a write of 0, and a `cas` from 0 to 0. If there is no key to read yet, the cycle starts with the write.
     fn probe(&self, main_phase: &History, _number: usize, turn: usize) -> Option<Request> {
         let written = last_written_key(main_phase);
         let kinds = if self.has_cas { 3 } else { 2 };

@@ -25,7 +25,7 @@ const QUANTILE_KEYS: [Edn; 5] =
 /// Printed below a finding that would be tolerated without `--strict`.
 const IS_INVALID: &str = "and that makes the run invalid (--strict)";
 
-/// Printed below a finding that makes the run invalid because a node was killed or paused.
+/// Printed below a finding that is normally tolerated, but not in a run where a node was killed or paused.
 const HAS_NOT_RECOVERED: &str = "and after a kill or a pause, that makes the run invalid";
 
 /// The results of the set checks, and the operation that added the values.

@@ -21,7 +21,7 @@ pub struct Add {
 pub type Adds<'a> = BTreeMap<&'a str, Vec<Add>>;
 
 impl Add {
-    /// Whether the add was in progress from the first given time to the second.
+    /// Whether the add was invoked at or before `invoked_by`, and wasn't acknowledged before `not_before`.
     pub fn is_open(&self, invoked_by: Time, not_before: Time) -> bool {
         let is_over = self.acknowledged.is_some_and(|acknowledged| acknowledged < not_before);
         self.invoked <= invoked_by && !is_over

@@ -49,7 +49,7 @@ fn judge<'a>(
         return Some(WrongCommit { assign, listed, commit: Some(*commit) });
     }
     if in_progress().any(|commit| commit.poll.ending() != Kind::Ok) {
-        // A poll with an unknown outcome may have committed any offset.
+        // A client commits as part of each poll. If the outcome is unknown, it may have committed any offset.
         return None;
     }
     // If a key has no commits, a node may still list offset 0 for it.

@@ -61,8 +61,8 @@ impl<'a> KnownLog<'a> {
         }
     }
 
-    /// The index of a message. In a faulty log, the message may have several indices. This returns the highest one.
-    /// If several messages share an index, it belongs to the first message, and is ignored for the others.
+    /// The index of a message. In a faulty log, a message can have several indices, and several messages can share an
+    /// index. Returns the highest index at which this message is listed first in `offsets`, if any.
     pub fn index(&self, message: &LogMessage) -> Option<usize> {
         let indices = self.indices.get(message)?;
         indices.iter().rev().copied().find(|index| self.offsets[*index].1[0] == message)

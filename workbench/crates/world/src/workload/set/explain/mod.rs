@@ -84,7 +84,8 @@ pub struct MissingOn {
     /// How many messages carried the value to the node, whether or not they arrived. We call these messages *copies*.
     /// A message that the network duplicated is two copies.
     ///
-    /// If no message clearly carried the value, possible matches are used instead, such as `"v17"` for the value 17.
+    /// If no message clearly carried the value, this counts the messages that may have carried it, such as `"v17"` for
+    /// the value 17.
     pub sent: usize,
     /// How many of these copies were delivered before the read started.
     pub delivered: usize,
@@ -197,7 +198,8 @@ impl<'a> ValueReads<'a> {
                 None => Proof::Told(invocation.time),
             };
             let element = &set_full.elements[value];
-            // Ignore reads that started before the value was first acknowledged or returned. They may omit the value.
+            // Ignore reads that started before the value was first acknowledged or returned. Such reads needn't have
+            // it.
             let misses =
                 |read: &OkRead| Some(read.index) > element.known && !read.elements.contains(value);
             let lacking = self.reads.iter().filter_map(|(&reader, reads)| {

@@ -42,9 +42,9 @@ pub enum Evidence {
     Diverged { key: KeyId, reads: Vec<StepId> },
     /// An acknowledged write (`lost`) is missing from the final reads.
     ///
-    /// In a register, the write might simply have been overwritten, so `known` proves that it wasn't. For example, a
-    /// node reads 1 and later writes 2, but the final value is 1. Then `known` is the read of 1. If the final value is
-    /// a list or null, no proof is needed and `known` is `None`.
+    /// A register's write can also be missing because it was overwritten. `known` is the step that rules this out. For
+    /// example, a node reads 1 and later writes 2, but the final value is 1. Then `lost` is the write of 2, and `known`
+    /// is the read of 1. If the final value is a list or null, no proof is needed and `known` is `None`.
     LostWrite { key: KeyId, lost: StepId, known: Option<StepId>, reads: Vec<StepId> },
     /// The anomaly is certain, but there is no example to show.
     Certain,

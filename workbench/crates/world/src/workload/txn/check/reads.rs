@@ -17,8 +17,8 @@ pub struct Hidden {
 #[derive(Debug, Clone, Copy)]
 pub struct HiddenWriter {
     transaction: usize,
-    /// Whether the writer is allowed to read its own value. Normally it is. But suppose that a request writes 1 and
-    /// then 2 to a key, and the reply omits the second write. If that transaction reads 1, we report an intermediate
+    /// Whether the writer may read this value itself. It is false in this case: a transaction requests writes of 1 and
+    /// then 2 to a key, but its reply omits the second write. If the transaction reads 1, we report an intermediate
     /// read, as Jepsen's checker Elle does.
     may_read: bool,
 }
