@@ -60,7 +60,7 @@ impl Options {
         // In a scenario, `--consensus` does just one thing: it adds the rule that reads must find every written key.
         // Omit the flag if it would make no difference.
         options.added_mut().consensus = self.requires_keys();
-        // A scenario lists its operations, so `--read-fraction` is needed only if it affects the verdict.
+        // A scenario generates no operations. Keep `--read-fraction` only if it makes the checks more lenient.
         options.added_mut().read_fraction.take_if(|_| !self.is_mostly_reads());
         let mut given = given(&options);
         given.insert(workload_flag::NAME.into(), self.workload().name().into());

@@ -112,7 +112,7 @@ impl Raft {
         if self.persistent.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
             return reply(false);
         }
-        // Election restriction (§5.4.1): the candidate's log must not be behind. A later last term beats a longer log.
+        // Election restriction (§5.4.1): the candidate's log must not be behind. Terms matter first, then lengths.
         if (request.last_log_term, request.last_log_index) < (self.last_term(), self.last_index()) {
             return reply(false);
         }

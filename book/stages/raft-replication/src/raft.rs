@@ -102,7 +102,7 @@ impl Raft {
         if self.persistent.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
             return reply(false);
         }
-        // Election restriction (§5.4.1): the candidate's log must not be behind. A later last term beats a longer log.
+        // Election restriction (§5.4.1): the candidate's log must not be behind. Terms matter first, then lengths.
         if (request.last_log_term, request.last_log_index) < (self.last_term(), self.last_index()) {
             return reply(false);
         }
@@ -212,8 +212,8 @@ impl Raft {
         indexes.push(self.last_index());
         indexes.sort();
         let index = indexes[indexes.len() - majority(&self.node)];
-        // A follower may acknowledge `index` but keep a later state that a deposed leader sent it. This happens only if
-        // `index` is from an earlier term. No client is waiting for such an index, so committing it has no effect.
+        // If `index` is from an earlier term, a follower may acknowledge it without having adopted this leader's state.
+        // Counting that reply is harmless, because no client is waiting for an index from an earlier term.
         self.commit(index);
     }
 

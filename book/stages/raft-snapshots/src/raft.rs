@@ -157,7 +157,7 @@ impl Raft {
         reply(true)
     }
 
-    /// Election restriction (§5.4.1): the candidate's log must not be behind. A later last term beats a longer log.
+    /// Election restriction (§5.4.1): the candidate's log must not be behind. Terms matter first, then lengths.
     fn is_up_to_date(&self, request: &RequestVote) -> bool {
         (request.last_log_term, request.last_log_index) >= (self.last_term(), self.last_index())
     }

@@ -32,8 +32,8 @@ pub(crate) fn conclude_with(
     console: &Console,
 ) -> Result<String, Error> {
     run.write_record_with(source, store)?;
-    // If there is no verdict, write the step-by-step story of the failure now. It can't wait until the report is
-    // rendered, because the story needs the nodes' activity, which isn't stored.
+    // Even without a verdict, write the step-by-step story of the failure. This must happen now, because the story
+    // needs the nodes' log lines and disk accesses, which are only in memory.
     let Some(results) = &run.results else { return store_story(run, store).map(|_| String::new()) };
     let explanation = console.patiently("explaining the results", || run.explain())?;
     run.write_results(&explanation, store)?;

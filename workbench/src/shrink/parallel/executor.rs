@@ -122,7 +122,7 @@ impl Drop for ProcessExecutor {
     }
 }
 
-/// Runs the case by parsing its scenario's text, so that the run matches what a user gets from that file.
+/// Runs the case by parsing its scenario's text, so that a user who replays the scenario gets the same run.
 fn run_case(pool: &ProcessPool, case: &Case) -> Result<ProcessRun, Error> {
     let mut run = pool.run_seed(&case.as_options()?, case.seed)?;
     if let Ok(results) = &mut run.outcome {

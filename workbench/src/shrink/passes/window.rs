@@ -83,7 +83,7 @@ impl<J: Judge> Search<J> {
         {
             return Ok(());
         }
-        // The earliest failure may depend on lucky latencies, so first check whether the run fails without latency.
+        // Random latencies make a failure harder to reproduce, so first check whether the run fails without them.
         if self.best.options.conditions().draws_latencies() {
             self.keep_if_fails(self.best.without_latency())?;
         }

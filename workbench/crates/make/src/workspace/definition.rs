@@ -11,8 +11,8 @@ pub(super) struct Definition {
     /// The challenges that it includes with `$(name)`. Their flags come first, so this definition can override them.
     pub references: Vec<String>,
     pub flags: Vec<String>,
-    /// The index in `flags` at which the references are expanded, usually 0. For example, it is 1 if the line
-    /// `a = --strict` is followed by `a += $(b)`.
+    /// The index in `flags` at which the references are expanded, usually 0. References that are added later go last:
+    /// after `a = --strict` and `a += $(b)`, the index is 1.
     pub references_at: usize,
     /// Whether the first line that defines it uses `+=` instead of `=`.
     pub is_addition: bool,

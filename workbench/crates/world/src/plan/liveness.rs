@@ -102,8 +102,8 @@ impl LivenessCheck {
 
     /// The probes of a check that starts at `start`. The nodes of the majority are probed in turn.
     ///
-    /// Each node gets every kind of operation, because a cluster that doesn't forward requests serves them only at its
-    /// leader. To cover every kind, the check must be long enough. One second per node of the majority is enough.
+    /// Each node gets every kind of operation, so that a cluster can pass even if only its leader serves requests. To
+    /// cover every kind, the check must be long enough. One second per node of the majority is enough.
     pub fn probes(
         &self,
         start: Time,

@@ -19,8 +19,8 @@ use crate::time::Time;
 /// How many members the cluster may have beyond its initial size.
 const MAX_GROWTH: usize = 2;
 
-/// How long removed nodes keep running. Destroying them at once exposes servers that acknowledge a change too early.
-/// Letting them run for a while gives them time to do harm, by acting as a majority of the old cluster.
+/// How long removed nodes keep running. Each value exposes a different bug. With no delay, the bug is acknowledging a
+/// change too early. With a delay, it is letting the removed nodes act as a majority of the old cluster.
 const GRACE_PERIODS: [Duration; 2] = [Duration::ZERO, Duration::from_secs(3)];
 
 /// A reconfiguration starts at most this many network latencies before a fault.

@@ -35,7 +35,7 @@ pub struct Message<Body = Box<RawValue>> {
 pub type MessageRef<'a> = Message<&'a RawValue>;
 
 /// Calls `take` with each message of a journal, in the order in which the messages were delivered or dropped. Skips
-/// messages with an unknown sender or receiver. A server may provide a readable [description](super::description) of
+/// messages with an unknown sender or receiver. A server may provide a readable [description] of
 /// an opaque message, such as encoded bytes. The description then replaces the body.
 ///
 /// Fails if `journal` cannot be read, or is not a journal.

@@ -1,4 +1,5 @@
-//! Stores the runs that the user scripts in the lab. Each is a scenario file in the stage's `experiments` folder.
+//! Stores experiments: runs that the user has built by hand in the lab page. Each is a scenario file in the stage's
+//! `experiments` folder.
 
 use std::fs::{self, File};
 use std::io::Write;

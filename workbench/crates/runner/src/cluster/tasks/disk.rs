@@ -15,11 +15,11 @@ const SYNC: Duration = Duration::from_millis(5);
 /// How long the simulated operating system takes to sync a write if the node doesn't ask for a sync.
 const WRITE_BACK: Duration = Duration::from_secs(1);
 
-/// How many simultaneous writes the disk keeps with `--separate-saves`. Without a limit, a node that writes in a loop
-/// could exhaust memory.
+/// With `--separate-saves`, the maximum number of unsynced writes from one instant. Without a limit, a node that writes
+/// in a loop could exhaust memory.
 const MAX_SEPARATE_WRITES: usize = 16;
 
-/// How many bytes a replay shows from each end of a long value, until the state log grows too large.
+/// How many bytes a replay shows from each end of a long value.
 const DETAILED_BYTES: usize = 2_000;
 
 /// Replaces `DETAILED_BYTES` once the state log has grown too large.

@@ -202,7 +202,7 @@ impl EventLoop<'_> {
                 self.act(since, NemesisAction::Stop);
             }
             self.end_outages(since);
-            // We can't wait forever here, because a retry is always scheduled.
+            // This wait can't hang: a retry is always scheduled, and each retry rechecks the deadline.
             self.advance_while(|events| events.has_pending_change() && events.now() < deadline)
                 .await?;
             end = self.now();

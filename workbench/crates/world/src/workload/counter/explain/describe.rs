@@ -1,4 +1,4 @@
-//! Describes a wrong sum and its clues.
+//! Describes a wrong final read of a counter, and the evidence for its cause.
 
 use super::WrongRead;
 use super::clue::Clue;

@@ -28,8 +28,8 @@ impl<'a> ShownLogs<'a> {
                 let entries = entries.iter().map(|(offset, message)| (*offset, message));
                 shown.messages.entry((*key, operation.node)).or_default().extend(entries);
             }
-            // After a timeout, a client is replaced by a client without keys, so its node isn't asked again. Such a
-            // node counts only if it had already replied that it has no more messages.
+            // After a timeout, a new client takes over, but it has no keys to poll. So we check that client's node only
+            // if the node had already replied that it has no more messages.
             let is_at_end = polled.iter().all(|(_, entries)| entries.is_empty());
             if operation.ending() == Kind::Ok
                 && assigned.contains(&operation.process)

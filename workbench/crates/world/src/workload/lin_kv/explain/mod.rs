@@ -19,7 +19,7 @@ use crate::workload::explanation::{MAX_EXPLAINED, got};
 /// The maximum length of `ImpossibleAnswers::order`.
 const MAX_SHOWN: usize = 10;
 
-/// An explanation shows which writes produced the values in it. If there are more writes than this, it omits them.
+/// An explanation lists the writes that produced the observed values, unless there are more than this many.
 const MAX_SOURCES: usize = 2;
 
 /// Operations on one key whose results can't all be true, whatever the other operations did.
@@ -33,7 +33,7 @@ pub struct ImpossibleAnswers {
     pub answers: Vec<ShownOperation>,
     /// Whether each operation started after the previous one had completed.
     pub one_by_one: bool,
-    /// An observed value that no operation outside `answers` can have written, if there is such a value.
+    /// An observed value that only the operations in `answers` can have written, if there is such a value.
     pub only_source: Option<JsonValue>,
     /// Indeterminate writes of an observed value. They may have taken effect at any time, or never.
     pub in_doubt: Vec<ShownOperation>,
@@ -41,7 +41,7 @@ pub struct ImpossibleAnswers {
     pub refused: Vec<ShownOperation>,
     /// The last few operations of the longest linearization that the search found before `failing`.
     pub order: Vec<ShownOperation>,
-    /// Successful writes of observed values that were omitted from `answers`, because there were too many.
+    /// The successful writes of the observed values, if there were too many to include in `answers`.
     #[serde(skip)]
     omitted_sources: Vec<ShownOperation>,
     /// The first result that is impossible in every order of the operations.

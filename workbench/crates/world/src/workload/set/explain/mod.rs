@@ -84,8 +84,7 @@ pub struct MissingOn {
     /// How many messages carried the value to the node, whether or not they arrived. We call these messages *copies*.
     /// A message that the network duplicated is two copies.
     ///
-    /// If no message clearly carried the value, this counts the messages that may have carried it, such as `"v17"` for
-    /// the value 17.
+    /// If no message had the value as a number, messages with its digits count too, as in the string `"v17"`.
     pub sent: usize,
     /// How many of these copies were delivered before the read started.
     pub delivered: usize,

@@ -63,7 +63,7 @@ impl Reason for BrokenLog {
         paragraph
     }
 
-    /// If a message is missing, the cutoff is `Time::MAX`, because an outage at any time may be the cause.
+    /// If a message is missing, an outage at any time in the run may be the cause.
     fn suspects(&self) -> Vec<(String, Time)> {
         let mut suspects: Vec<_> =
             self.answers.iter().map(|answer| (answer.node.clone(), answer.at)).collect();
