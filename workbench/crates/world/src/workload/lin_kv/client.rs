@@ -120,6 +120,7 @@ impl Session for KeySession {
 
     /// Returns a request that tests whether the cluster is available. As `turn` increases, the requests cycle through a
     /// read, a write of 0, and a `cas` from 0 to 0. If there is no key to read yet, the cycle starts with the write.
+    /// All probes use the same key, so once the write has succeeded, a correct server accepts all three.
     fn probe(&self, main_phase: &History, _number: usize, turn: usize) -> Option<Request> {
         let written = last_written_key(main_phase);
         let kinds = if self.has_cas { 3 } else { 2 };

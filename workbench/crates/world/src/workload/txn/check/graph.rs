@@ -39,7 +39,7 @@ pub type Graph = DiGraph<(), Option<Relation>>;
 
 /// Builds the graph of `transactions` from the `versions` of all keys, plus the edges of `order`.
 ///
-/// As in Jepsen's checker Elle, a transaction gets an edge to itself if it reads a value that it writes only later.
+/// As in Jepsen's Elle, a transaction gets an edge to itself if it reads a register value that it writes only later.
 pub fn build(
     transactions: &Transactions,
     versions: &[Version],
