@@ -23,7 +23,7 @@ impl MakeArgs<'_> {
     /// Returns the command for one goal, with only the variables that apply to that goal.
     ///
     /// Fails if a value is invalid, or if a variable on the command line has no effect on any of `goals`. Also fails if
-    /// both a variable and its alias are set, such as `MODULE=` and `STAGE=`.
+    /// the command line sets both a variable and its alias, such as `MODULE=` and `STAGE=`.
     pub fn invocation(&self, goal: Goal) -> Result<Invocation, MakeError> {
         let mut invocation = Invocation::of(goal);
         for name in &self.names {

@@ -28,7 +28,7 @@ impl MakeError {
         move |source| MakeError::System { doing, source }
     }
 
-    /// The status to exit with: 254 for an invalid command, 255 for a system error, or the status of cargo or git.
+    /// The status to exit with: 254 for an invalid command, 255 for a system error, or the failed program's status.
     pub fn exit_status(&self) -> u8 {
         match self {
             MakeError::Asked(_) => 254,

@@ -99,8 +99,8 @@ fn print_note(note: &str) {
     let _ = writeln!(io::stderr(), "{note}");
 }
 
-/// Removes overridden flags, because Maelstrom would still validate their values. Also applies and removes the
-/// workbench's `--reset-…` flags, which Maelstrom doesn't know.
+/// Keeps only the last `--nemesis` and `--consistency-models`, because Maelstrom would validate the earlier lists too.
+/// Also applies and removes the workbench's `--reset-…` flags, which Maelstrom doesn't know.
 fn without_replaced_lists(words: Vec<String>) -> Vec<String> {
     let mut kept = vec![];
     for word in words {

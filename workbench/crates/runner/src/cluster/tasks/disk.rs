@@ -139,8 +139,8 @@ impl SimulatedDisk {
     fn add(&mut self, write: Unsynced, now: Instant) {
         self.settle(now);
         self.writes += 1;
-        // A node may write twice at the same instant. By default, the second write replaces the first, so that a crash
-        // can't fall between them.
+        // A node may call `save` twice, or `write` twice, at the same instant. By default, the second write replaces
+        // the first, so that a crash can't fall between them.
         let simultaneous =
             self.unsynced.iter().rev().take_while(|last| last.is_simultaneous_with(&write));
         if simultaneous.count() >= if self.separates_writes { MAX_SEPARATE_WRITES } else { 1 } {
