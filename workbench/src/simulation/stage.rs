@@ -35,6 +35,7 @@ impl Stage {
     }
 
     /// Creates a stage with its own challenge. Write `flags` as you would for `workbench test`, but omit `--bin`.
+    /// The flags are split at whitespace, so shell quoting doesn't work.
     pub fn with_flags(name: &str, flags: &str) -> Stage {
         Stage { name: name.to_owned(), flags: flags.to_owned() }
     }

@@ -19,7 +19,7 @@ use world::workload::Paragraph;
 
 use crate::report::message_window::Message;
 
-/// Which service calls to show. Calls about keys that are unrelated to the violation are always omitted.
+/// Which service calls to show. If the violation's keys are known, calls about unrelated keys are omitted too.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CallDetail {
     All,

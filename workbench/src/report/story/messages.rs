@@ -112,7 +112,7 @@ pub fn rejections(
     Line::counted(lines, rules)
 }
 
-/// A line for each restart, as a reminder that the node gets `init` again, but no topology.
+/// If the workload has a topology, returns a line for each restart: the node gets `init` again, but no topology.
 pub fn restarts(MessageWindow { info, messages, .. }: &MessageWindow) -> Vec<Line> {
     let is_restart = |message: &&Message| {
         info.workload.has_topology() && message.sent > Time::ZERO && is_request(message, "init")

@@ -122,7 +122,7 @@ impl Drop for ProcessExecutor {
     }
 }
 
-/// Runs the case by parsing its scenario's text, so that a user who replays the scenario gets the same run.
+/// Runs the case by parsing its scenario's text, so that we test exactly what the user will replay.
 fn run_case(pool: &ProcessPool, case: &Case) -> Result<ProcessRun, Error> {
     let mut run = pool.run_seed(&case.as_options()?, case.seed)?;
     if let Ok(results) = &mut run.outcome {

@@ -95,7 +95,7 @@ fn kill_after(case: &Case, time: Time) -> Option<&Step> {
     later.find(|step| matches!(&step.action, Action::Nodes(fault) if fault.verb == Verb::Kill))
 }
 
-/// Keeps only these operations, at their original spacing. Removes faults that end before the first operation.
+/// Keeps only these operations, at their original spacing. Removes partitions that heal before the first operation.
 fn excerpt(case: &Case, operations: &[Step]) -> Case {
     let start = operations.first().map_or(Time::ZERO, |step| step.at);
     let mut spans = case.spans();
