@@ -112,8 +112,8 @@ impl Options {
         self.added_mut().race = Some(race);
         self.added_mut().probe_one_node |= race == Straggler;
         let guess = pick(&TIMEOUTS, &mut random::generator(seed, "race conditions"));
-        // Times are in milliseconds. `timeout` is a guess at the servers' election timeout.
-        // `Duel` needs a high latency, so that a node has time to restart between two messages.
+        // Times are in milliseconds. `timeout` is a guess at the servers' election timeout. The race reads it from
+        // `nemesis_interval`. `Duel` needs a high latency, so that a node has time to restart between two messages.
         let (latency, timeout, length) = match race {
             ConcurrentWrites | RestartedWriter => (10, 400, 4_000),
             Duel => (40, 400, 12_000),

@@ -66,8 +66,8 @@ pub struct Caption {
 }
 
 impl Replay<'_> {
-    /// The player as one line of HTML, which can be embedded in Markdown. The label and captions can be read on paper,
-    /// or with JavaScript disabled.
+    /// The player as one line of HTML. It starts with `<figure>`, so that Markdown leaves the line unchanged. The label
+    /// and captions can be read on paper, or with JavaScript disabled.
     ///
     /// The trace is escaped, so it can't close its script element or open another.
     pub fn html(&self) -> String {
