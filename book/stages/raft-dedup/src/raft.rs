@@ -75,7 +75,7 @@ impl Raft {
             self.save();
             self.role = Role::Follower;
             self.leader_id = None;
-            // Drop the waiting clients. The next leader may overwrite the log entries that they are waiting for.
+            // Drop the waiting clients. The next leader may overwrite the transactions that they are waiting for.
             self.waiting.clear();
         }
     }
@@ -112,7 +112,7 @@ impl Raft {
         if self.persistent.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
             return reply(false);
         }
-        // Election restriction (§5.4.1): the candidate's log must not be behind. Terms matter first, then lengths.
+        // Election restriction (§5.4.1): the candidate must not be behind. Compare last terms, then last indexes.
         if (request.last_log_term, request.last_log_index) < (self.last_term(), self.last_index()) {
             return reply(false);
         }

@@ -87,7 +87,7 @@ impl Raft {
     fn step_down(&mut self) {
         self.role = Role::Follower;
         self.leader_id = None;
-        // Drop the waiting clients. The next leader may overwrite the log entries that they are waiting for.
+        // Drop the waiting clients. The next leader may overwrite the transactions that they are waiting for.
         self.waiting.clear();
     }
 
@@ -132,7 +132,7 @@ impl Raft {
         reply(true)
     }
 
-    /// Election restriction (§5.4.1): the candidate's log must not be behind. Terms matter first, then lengths.
+    /// Election restriction (§5.4.1): the candidate must not be behind. Compare last terms, then last indexes.
     fn is_up_to_date(&self, request: &RequestVote) -> bool {
         (request.last_log_term, request.last_log_index) >= (self.last_term(), self.last_index())
     }
