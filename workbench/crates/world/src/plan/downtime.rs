@@ -107,8 +107,8 @@ impl DowntimeCheck {
     /// Schedules the check's requests (probes), given that the minority's links failed at the time `failed`.
     ///
     /// A few probes are sent while the majority recovers, because some servers elect a leader only when a request
-    /// arrives. During the measurement, every node that could be the leader gets a probe once per `PROBE_INTERVAL`,
-    /// because some servers accept requests only at the leader.
+    /// arrives. During the measurement, every node that could be the leader gets a probe once per `PROBE_INTERVAL` or
+    /// more often, because some servers accept requests only at the leader.
     pub fn probes(
         &self,
         failed: Time,

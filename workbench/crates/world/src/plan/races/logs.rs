@@ -195,7 +195,9 @@ pub fn interrupted_saves(plan: &mut Planner) {
 
 /// Makes a leader in Left receive replies to requests that it sent in an earlier term.
 ///
-/// To serve reads, Left sends requests to Middle. The race holds them, so Left loses its majority and steps down.
+/// The race cuts every link except from Left to Middle. To serve reads, Left sends requests to Middle, and the race
+/// holds them. Left gets no replies, so it loses its majority and steps down.
+///
 /// Only Left has the latest write, so only Left can win the next election. Then the old requests arrive. Middle rejects
 /// them, and its replies carry the *new* term. Left may mistake these replies for answers to its newest requests.
 ///
