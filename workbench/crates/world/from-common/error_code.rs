@@ -16,7 +16,7 @@ pub enum ErrorCode {
     NotSupported,
     /// 11: the node cannot handle the request now; a retry may succeed.
     TemporarilyUnavailable,
-    /// 12: the request's fields do not fit its type.
+    /// 12: a field of the request is missing or invalid.
     MalformedRequest,
     /// 13: the node failed unexpectedly. The request may have taken effect.
     Crash,
@@ -34,7 +34,6 @@ pub enum ErrorCode {
     Other(u32),
 }
 
-/// Every code that has a name.
 const NAMED: [ErrorCode; 11] = [
     ErrorCode::Timeout,
     ErrorCode::NodeNotFound,

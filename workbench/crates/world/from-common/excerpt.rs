@@ -7,15 +7,15 @@ const MAX_CHARS: usize = 200;
 
 /// Truncates `text` to 200 characters. If anything was cut off, appends the original length in bytes.
 ///
-/// Invalid UTF-8 becomes `�`. [Invisible](is_invisible) characters are escaped as in Rust, such as
-/// `\n` and `\u{1b}`, so that a sender cannot control a reader's terminal. Tabs, which are common
-/// in stack traces, become four spaces.
+/// Invalid UTF-8 becomes `�`. [Invisible](is_invisible) characters become Rust escapes such as `\n` and `\u{1b}`, so
+/// that the text cannot control the terminal that displays it. Tabs, which are common in stack traces, become four
+/// spaces.
 pub fn excerpt(text: impl AsRef<[u8]>) -> String {
     let text = text.as_ref();
     excerpt_of(text, text.len())
 }
 
-/// Like [`excerpt`], when only the `beginning` of the text is available. `length` is the whole text's length in bytes.
+/// Like [`excerpt`], but takes only the start of a text. `length` is the length of the whole text, in bytes.
 pub fn excerpt_of(beginning: &[u8], length: usize) -> String {
     // Decode just enough to see whether there are more than `MAX_CHARS` characters. Each takes at most four bytes.
     let enough = beginning.len().min(4 * (MAX_CHARS + 1));
