@@ -7,11 +7,10 @@ Items are matched by public path, and signatures print each type under its recor
 makes no difference where a type is defined now, or what it is called there.
 """
 
-import re
 from collections.abc import Container, Iterator
 
 from facts import Facts
-from record import Entry, describe, importable, type_names
+from record import Entry, describe, importable, subject, type_names
 from rustdoc import Crates, Item
 
 
@@ -48,11 +47,11 @@ def breaks(record: list[Entry], crates: Crates) -> Iterator[str]:
 def new_closed_types(record: list[Entry], crates: Crates) -> Iterator[str]:
     """The unreleased types that could never gain a variant or a field once they are released."""
     released = {path for entry in record for path in entry.paths}
-    for entry in describe(crates):
+    for entry in describe(crates, record):
         path = entry.paths[0]
         # A type without a path may be a released one under a new name.
         is_new = "/" not in path and released.isdisjoint(entry.paths)
-        if is_new and any(_subject(fact) == "exhaustive" for fact in entry.facts):
+        if is_new and any(subject(fact) == "exhaustive" for fact in entry.facts):
             yield path
 
 
@@ -81,27 +80,22 @@ def _changes(recorded: list[str], current: list[str]) -> Iterator[str]:
     for fact in recorded:
         if fact in current:
             continue
-        subject = _subject(fact)
-        now = next((f for f in current if _subject(f) == subject and f not in recorded), "")
-        if subject == "implements":
+        about = subject(fact)
+        now = next((f for f in current if subject(f) == about and f not in recorded), "")
+        if about == "implements":
             if lost := _words(fact) - _words(now):
                 yield f"no longer implements {', '.join(sorted(lost))}"
-        elif subject == "requires":
+        elif about == "requires":
             if added := _words(now) - _words(fact):
                 yield f"implementations must now define {', '.join(sorted(added))}"
-        elif subject == "exhaustive" and not now:
+        elif about == "exhaustive" and not now:
             yield "no longer exhaustive: it has a private field or #[non_exhaustive]"
-        elif subject == "exhaustive" and (added := _words(now) - _words(fact)):
+        elif about == "exhaustive" and (added := _words(now) - _words(fact)):
             yield f"added {', '.join(sorted(added))} to an exhaustive type"
         elif now:
             yield f"changed\n      was: {fact}\n      now: {now}"
         else:
             yield f"removed `{fact}`"
-
-
-def _subject(fact: str) -> str:
-    """What a fact is about: `fn new`, `field x`, `exhaustive`."""
-    return fact if fact.startswith("impl ") else re.split(r"[:(<]", fact)[0]
 
 
 def _words(fact: str) -> set[str]:

@@ -32,7 +32,7 @@ def run(should_record: bool) -> int:
         print("\nMark them #[non_exhaustive], or make them private.", file=sys.stderr)
         return 1
     if should_record:
-        released = record.describe(crates)
+        released = record.describe(crates, released)
         record.write(released, RECORD)
     paths = sum(len(entry.paths) for entry in released)
     outcome = "Recorded" if should_record else "No breaking change in"

@@ -8,10 +8,14 @@ An entry is a line with the item's kind and path, followed by its other paths an
 
 A public type in a private module has no path, yet programs can use its fields and methods if a
 signature hands it out. Its entry is named after the item that does: `shapes::Point/Polar`.
+
+Items that are `#[doc(hidden)]` are internal, so a new record doesn't gain any. The hidden items
+and members that an earlier record lists stay in it.
 """
 
 import re
 from collections import Counter, defaultdict, deque
+from collections.abc import Container
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -53,16 +57,33 @@ def importable(crates: Crates) -> dict[tuple[str, str], Item]:
     return {key: resolve(item) for key, item in crates.public_paths().items()}
 
 
-def describe(crates: Crates) -> list[Entry]:
+def describe(crates: Crates, released: list[Entry]) -> list[Entry]:
+    """The documented API of `crates`, and the hidden items that are `released` already."""
+    documented = crates.public_paths(with_hidden=False)
+    earlier = {(entry.namespace, path): entry for entry in released for path in entry.paths}
     paths: dict[Item, list[str]] = defaultdict(list)
-    for (_, path), item in importable(crates).items():
-        paths[item].append(path)
+    for key, item in importable(crates).items():
+        if key in documented or key in earlier:
+            paths[item].append(key[1])
     entries = {item: Entry(item.kind, _best_first(item, its), []) for item, its in paths.items()}
-    _add_unnameable_types(crates, entries)
+    # What a hidden item has released, by the subjects of its facts.
+    subjects = {
+        item: {subject(fact) for fact in earlier[entry.namespace, entry.paths[0]].facts}
+        for item, entry in entries.items()
+        if not any((entry.namespace, path) in documented for path in entry.paths)
+    }
+    _add_unnameable_types(crates, entries, hidden=subjects, released=earlier)
     facts = Facts(crates, _names(entries))
     for item, entry in entries.items():
         entry.facts = facts.of(item)
+        if item in subjects:
+            entry.facts = [fact for fact in entry.facts if subject(fact) in subjects[item]]
     return sorted(entries.values(), key=lambda entry: (entry.paths[0], entry.kind))
+
+
+def subject(fact: str) -> str:
+    """What a fact is about: `fn new`, `field x`, `exhaustive`."""
+    return fact if fact.startswith("impl ") else re.split(r"[:(<]", fact)[0]
 
 
 def _names(entries: dict[Item, Entry]) -> dict[Item, str]:
@@ -71,14 +92,20 @@ def _names(entries: dict[Item, Entry]) -> dict[Item, str]:
     return {item: names[entry.paths[0]] for item, entry in types.items()}
 
 
-def _add_unnameable_types(crates: Crates, entries: dict[Item, Entry]) -> None:
+def _add_unnameable_types(
+    crates: Crates,
+    entries: dict[Item, Entry],
+    hidden: Container[Item],
+    released: Container[tuple[str, str]],
+) -> None:
     facts = Facts(crates, _names(entries))
     owners = deque(sorted(entries, key=lambda item: entries[item].paths[0]))
     while owners:
         owner = owners.popleft()
         for item in facts.unnamed_types(owner):
-            if item not in entries:
-                entries[item] = Entry(item.kind, [f"{entries[owner].paths[0]}/{item.name}"], [])
+            path = f"{entries[owner].paths[0]}/{item.name}"
+            if item not in entries and (owner not in hidden or ("type", path) in released):
+                entries[item] = Entry(item.kind, [path], [])
                 owners.append(item)
 
 

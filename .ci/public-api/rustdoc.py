@@ -40,6 +40,10 @@ class Item:
     def inner(self) -> Json:
         return self.data["inner"][self.kind]
 
+    @property
+    def is_hidden(self) -> bool:
+        return bool(self.data) and {"other": "#[doc(hidden)]"} in self.data["attrs"]
+
 
 def document(workspace: Path, packages: Iterable[str], target: Path) -> "Crates":
     """Documents the libraries of `packages`, with all features, hidden and private items."""
@@ -104,12 +108,12 @@ class Crates:
                 if impl and not impl["blanket_impl"] and not impl["is_negative"]:
                     yield self.item(name, data["id"])
 
-    def public_paths(self) -> dict[tuple[str, str], Item]:
+    def public_paths(self, *, with_hidden: bool = True) -> dict[tuple[str, str], Item]:
         """Everything that can be imported, by namespace and path. Modules are only followed."""
         paths: dict[tuple[str, str], Item] = {}
 
         def visit(path: str, module: Item, ancestors: set[Item]) -> None:
-            for (namespace, name), item in self._exports(module, set()).items():
+            for (namespace, name), item in self._exports(module, set(), with_hidden).items():
                 if item.kind != "module" or not item.data:
                     paths[namespace, f"{path}::{name}"] = item
                 elif item not in ancestors:
@@ -120,18 +124,22 @@ class Crates:
             visit(name, root, {root})
         return paths
 
-    def _exports(self, module: Item, visited: set[Item]) -> dict[tuple[str, str], Item]:
+    def _exports(
+        self, module: Item, visited: set[Item], with_hidden: bool
+    ) -> dict[tuple[str, str], Item]:
         if module in visited or module.kind != "module" or not module.data:
             return {}
         named: dict[tuple[str, str], Item] = {}
         globbed: dict[tuple[str, str], Item] = {}
         for child in self.children(module, module.inner["items"]):
+            if child.is_hidden and not with_hidden:
+                continue
             if child.kind != "use":
                 named[NAMESPACES.get(child.kind, "type"), child.name] = child
             elif child.inner["id"] is not None:
                 target = self.item(module.crate, child.inner["id"])
                 if child.inner["is_glob"]:
-                    globbed |= self._exports(target, visited | {module})
+                    globbed |= self._exports(target, visited | {module}, with_hidden)
                 else:
                     named[NAMESPACES.get(target.kind, "type"), child.inner["name"]] = target
         return globbed | named

@@ -42,7 +42,9 @@ class ApiTest(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.workspace = Path(tempfile.mkdtemp())
         cls.addClassCleanup(shutil.rmtree, cls.workspace)
-        record.write(record.describe(build(cls.workspace)), cls.workspace)
+        # The hidden function was documented when it was first released.
+        first = record.describe(build(cls.workspace, ("#[doc(hidden)]", "")), released=[])
+        record.write(record.describe(build(cls.workspace), first), cls.workspace)
 
     def breaks(self, *edits: Edit) -> list[str]:
         return list(breaks(record.read(self.workspace), build(self.workspace, *edits)))
@@ -133,6 +135,16 @@ class ApiTest(unittest.TestCase):
     def test_a_changed_hidden_function_fails(self) -> None:
         message = "shapes::internal: changed\n      was: fn(u8)\n      now: fn(u16)"
         self.assert_break("_: u8", "_: u16", message)
+
+    def test_new_hidden_items_and_members_of_hidden_types_are_not_recorded(self) -> None:
+        released = record.read(self.workspace)
+        edits = [
+            ("pub struct Meters", "#[doc(hidden)] pub struct New; pub struct Meters"),
+            ("pub mod plane {", "#[doc(hidden)] pub mod plane { pub fn new() {}"),
+            ("pub use shapes", "#[doc(hidden)] pub use shapes"),
+            ("impl Point {", "impl Point { pub fn norm(&self) {}"),
+        ]
+        self.assertEqual(record.describe(build(self.workspace, *edits), released), released)
 
     def test_a_stricter_bound_fails(self) -> None:
         [message] = self.breaks(("D: shapes::Draw", "D: shapes::Draw + Send"))
