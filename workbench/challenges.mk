@@ -2,18 +2,20 @@
 #
 # A stage runs the challenge with the same name, unless you choose another: CHALLENGE=broadcast-3d.
 # A line NAME_targets adds flags that are not passed to the real Maelstrom, which either doesn't have
-# them or checks less than the book requires.
+# them or checks less than the book requires. Every challenge requires the nodes to serve clients at the end: either no
+# request may fail, or it has --liveness or --must-serve.
 #
 # A stage that you create defines its challenge in its Cargo.toml instead: `flags = "$(broadcast-3c)"`
 # uses that challenge's flags. To change the challenge, name a different one, or add flags:
 # `flags = "$(echo) --rate 10"`.
 
 echo         = -w echo --node-count 1 --time-limit 10
+echo_targets = --must-serve every-node
 unique-ids   = -w unique-ids --time-limit 30 --rate 1000 --node-count 3 --availability total --nemesis partition
 broadcast-3a = -w broadcast --node-count 1 --time-limit 20 --rate 10
-broadcast-3a_targets = --strict
+broadcast-3a_targets = --strict --must-serve every-node
 broadcast-3b = -w broadcast --node-count 5 --time-limit 20 --rate 10
-broadcast-3b_targets = --strict
+broadcast-3b_targets = --strict --must-serve every-node
 broadcast-3c = -w broadcast --node-count 5 --time-limit 20 --rate 10 --nemesis partition
 broadcast-3c_targets = --strict --availability total
 broadcast-3d = -w broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100
@@ -40,9 +42,9 @@ txn-6c       = -w txn-rw-register --time-limit 20 --rate 1000 --concurrency 2n -
 txn-6c_targets = --strict --max-staleness 2000 --final-reads --max-writes-per-key 4
 # Nodes that crash. A client of a dead node waits for 5 s, so it takes many to keep the others busy.
 ids-restart  = -w unique-ids --node-count 3 --concurrency 100n --time-limit 20 --rate 100 --nemesis partition,kill,pause --nemesis-interval 0.5
-ids-restart_targets = --availability total --excuse-outages
+ids-restart_targets = --availability total --excuse-outages --must-serve every-node
 broadcast-restart = -w broadcast --node-count 5 --concurrency 6n --time-limit 20 --rate 10 --nemesis partition,kill,pause --nemesis-interval 1
-broadcast-restart_targets = --strict --availability total --excuse-outages
+broadcast-restart_targets = --strict --availability total --excuse-outages --must-serve every-node
 # Consensus. With --churn, the seeds of a sweep are short runs with frequent faults, and --consensus adds races. A
 # single run is as written here.
 quorum       = -w lin-kv --node-count 5 --concurrency 4n --time-limit 20 --rate 30 --latency 10 --nemesis partition --nemesis-interval 3
@@ -81,16 +83,18 @@ two-phase-commit = -w txn-list-append --node-count 5 --concurrency 80n --time-li
 two-phase-commit_targets = --latency-dist spiky --latency-until 5.5 --loss 0.0001 --availability total --excuse-outages --liveness 3 --final-reads --one-final-reader --recovery-time 1 --max-key-share 75
 # Without a liveness check: a node that is down at the end stays down until every request has ended.
 commit-record = -w txn-list-append --node-count 5 --concurrency 80n --time-limit 6 --rate 60 --latency 5 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5
-commit-record_targets = --latency-dist spiky --loss 0.0005 --availability total --excuse-outages --final-reads --one-final-reader --recovery-time 1 --max-key-share 75
+commit-record_targets = --latency-dist spiky --loss 0.0005 --availability total --excuse-outages --final-reads --one-final-reader --recovery-time 1 --max-key-share 75 --must-serve every-node
 # The skew is small, so that a lock may still expire by the wall clock.
 percolator   = -w txn-list-append --node-count 5 --concurrency 120n --time-limit 8 --rate 100 --latency 10 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.4 --consistency-models strong-snapshot-isolation
-percolator_targets = --latency-dist spiky --loss 0.001 --clock-skew 100 --availability total --excuse-outages --read-fraction 0.5 --final-reads --one-final-reader --recovery-time 1 --max-key-share 75 --max-msgs-per-op 26
+percolator_targets = --latency-dist spiky --loss 0.001 --clock-skew 100 --availability total --excuse-outages --read-fraction 0.5 --final-reads --one-final-reader --recovery-time 1 --max-key-share 75 --max-msgs-per-op 26 --must-serve every-node
 # Each of these two stages defines its own workload, in workload.rs, so Maelstrom can't run them.
 lock         = -w lock --node-count 3 --time-limit 10 --rate 10 --latency 10 --nemesis pause --nemesis-interval 2
+lock_targets = --must-serve every-node
 causal-broadcast = -w causal-broadcast --node-count 5 --time-limit 10 --rate 10 --latency 50 --latency-dist exponential --nemesis partition --nemesis-interval 2
 causal-broadcast_targets = --availability total
 # A key-value store, as in Maelstrom's Raft guide. Maelstrom needs a number of clients that it can divide among keys.
 lin-kv       = -w lin-kv --node-count 3 --concurrency 2n --time-limit 20 --rate 50 --nemesis partition
+lin-kv_targets = --must-serve cluster
 # The same store, tested like the consensus stages. The guide's elections take 2 to 4 s, so a majority gets 15 s to answer.
 raft-kv      = -w lin-kv --node-count 5 --concurrency 4n --time-limit 20 --rate 10 --latency 10 --nemesis partition --nemesis-interval 3
 raft-kv_targets = --liveness 15 --churn --consensus

@@ -7,7 +7,7 @@
 set -eu
 status=0 summary=''
 # The tests of known-bad nodes that `make test` leaves to `make test-rest`.
-slow_tests='table::every_invalid_run requirements::a_sweep storms::'
+slow_tests='after_faults::every_check_finds table::every_invalid_run requirements::a_sweep storms::'
 
 cargo() { command ${CARGO:-cargo} "$@"; }
 make_program() { sh workbench/crates/make/start.sh "$@"; }

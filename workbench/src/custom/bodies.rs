@@ -12,10 +12,10 @@ use serde_json::Value as Json;
 use world::record::history::Value;
 use world::workload::Request;
 
-/// The names of a request enum's variants. Empty unless the enum has `#[serde(tag = "type")]`.
+/// The names of an enum's variants. Empty unless the enum has `#[serde(tag = "type")]`.
 ///
 /// Serde has no direct way to ask for these names. So deserialise an unknown variant: the error lists the valid names.
-pub fn operations_of<T: DeserializeOwned>() -> &'static [&'static str] {
+pub fn variants_of<T: DeserializeOwned>() -> &'static [&'static str] {
     let unknown = MapDeserializer::<_, Variants>::new([("type", "")].into_iter());
     T::deserialize(unknown).err().map_or(&[], |Variants(names)| names)
 }
@@ -44,7 +44,7 @@ impl std::error::Error for Variants {}
 /// Converts a typed request to an untyped `Request`.
 pub fn encode_request<T: Serialize + DeserializeOwned>(request: &T) -> Request {
     let body = serde_json::to_value(request).expect("a workload's request must serialise to JSON");
-    let f = operations_of::<T>().iter().find(|f| body["type"] == **f);
+    let f = variants_of::<T>().iter().find(|f| body["type"] == **f);
     let (Some(f), Json::Object(mut fields)) = (f, body) else {
         panic!(
             "a workload's request must have the same `type` when it is serialised and deserialised"

@@ -2,29 +2,28 @@
 
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
-use std::time::Duration;
 
 use rand::rngs::StdRng;
 use serde_json::{Map, Value as Json};
 use world::json::fields::{Fields, without_place};
 use world::random;
-use world::record::history::{Event, History, Kind, Value};
+use world::record::history::{Event, History, Value};
 use world::time::Time;
 use world::workload::{Client, ClientStep, FinalOperations, MalformedReply, Request, Session};
 
-use super::bodies::{body, decode_request, decode_response, encode_request};
-use super::{Random, Workload};
+use super::bodies::{body, decode_request, encode_request, variants_of};
+use super::final_requests::FinalRequests;
+use super::{Random, Workload, replies};
 
 /// A *probe* is a request that checks liveness. Probes are numbered from here, so that their numbers don't collide with
 /// the numbers of ordinary requests.
 const FIRST_PROBE: u64 = 1_000_000_000;
 
+/// The probes of the serving check are numbered from here, so that they don't collide with the other probes either.
+const FIRST_SERVING_PROBE: u64 = FIRST_PROBE + 1_000_000;
+
 /// To find out which kinds of request a workload has, we generate this many sample requests.
 const PROBE_CANDIDATES: u64 = 100;
-
-const MAX_FINAL_REQUESTS: u32 = 1_000;
-const MAX_FINAL_ATTEMPTS: u32 = 3;
-const FINAL_BACKOFF: Duration = Duration::from_secs(1);
 
 pub struct CustomSession<W> {
     generated: u64,
@@ -51,25 +50,33 @@ impl<W: Workload> Session for CustomSession<W> {
         let request = decode_request::<W::Request>(f, value).map_err(|error| {
             format!("the value of {f} is invalid: {error}. Give its fields {advice}")
         })?;
-        let request = encode_request(&request);
-        let is_known =
-            |name: &&String| request.value.as_ref().is_some_and(|known| known.get(name).is_some());
         let mut given = value.and_then(Json::as_object).into_iter().flat_map(Map::keys);
-        match given.find(|name| !is_known(name)) {
+        match given.find(|name| !has_field::<W>(f, value, name)) {
             Some(name) => Err(format!("{f} has no field `{name}`")),
-            None => Ok(request),
+            None => Ok(encode_request(&request)),
         }
     }
 
     /// Cycles through the workload's kinds of request as `turn` increases.
     fn probe(&self, _main_phase: &History, number: usize, turn: usize) -> Option<Request> {
-        let (number, rng) =
-            (FIRST_PROBE + number as u64, &mut random::generator(number as u64, "probes"));
-        let candidates =
-            (0..PROBE_CANDIDATES).map(|_| encode_request(&W::generate(number, &mut Random(rng))));
-        let by_kind: BTreeMap<&str, Request> =
-            candidates.map(|request| (request.f, request)).collect();
-        by_kind.values().cycle().nth(turn).cloned()
+        let rng = &mut random::generator(number as u64, "probes");
+        sample::<W>(FIRST_PROBE + number as u64, rng).values().cycle().nth(turn).cloned()
+    }
+
+    /// The kinds are in the order of their declaration, in which an `acquire` usually precedes its `release`.
+    fn probe_of_each_kind(&self, _history: &History, number: usize) -> Vec<Request> {
+        let kinds = variants_of::<W::Request>();
+        let first = FIRST_SERVING_PROBE + (number * kinds.len()) as u64;
+        let rng = &mut random::generator(first, "serving probes");
+        let probe = |(number, f)| sample::<W>(number, rng).remove(f);
+        (first..).zip(kinds).filter_map(probe).collect()
+    }
+
+    fn is_success(&self, completion: &Event) -> bool {
+        match (&completion.failure, &completion.value) {
+            (None, Value::Json(response)) => replies::is_success::<W>(completion.f, response),
+            _ => false,
+        }
     }
 
     fn client(&self) -> Box<dyn Client> {
@@ -78,8 +85,25 @@ impl<W: Workload> Session for CustomSession<W> {
 
     fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {
         W::final_request(None)?;
-        Some(Box::new(FinalRequests::<W> { workers: BTreeMap::new() }))
+        Some(Box::new(FinalRequests::<W>::new()))
     }
+}
+
+/// One request with this `number` of each kind that the workload generates.
+fn sample<W: Workload>(number: u64, rng: &mut StdRng) -> BTreeMap<&'static str, Request> {
+    let candidates =
+        (0..PROBE_CANDIDATES).map(|_| encode_request(&W::generate(number, &mut Random(rng))));
+    candidates.map(|request| (request.f, request)).collect()
+}
+
+/// Whether the valid request `f` with this `value` has a field called `name`. Serde ignores unknown fields, and may omit
+/// known ones when it serialises. So put an unusual value into the field, and see whether that makes any difference.
+fn has_field<W: Workload>(f: &str, value: Option<&Json>, name: &str) -> bool {
+    let encoded =
+        |value| decode_request::<W::Request>(f, value).ok().map(|all| encode_request(&all));
+    let mut changed = value.cloned().unwrap_or_default();
+    changed[name] = serde_json::json!([{ "unusual": name }]);
+    encoded(Some(&changed)) != encoded(value)
 }
 
 struct CustomClient<W: Workload> {
@@ -98,58 +122,19 @@ impl<W: Workload> Client for CustomClient<W> {
         ClientStep::Send(body(request.f, request.value.as_ref()))
     }
 
-    fn reply(&mut self, _request: &Request, reply: Fields) -> Result<ClientStep, MalformedReply> {
-        let malformed = |error: serde_json::Error| {
-            let kind = format!("it is not a response of the {} workload", W::NAME);
-            MalformedReply::new(kind, format!(": {}", without_place(&error)))
-        };
+    fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, MalformedReply> {
         let mut fields = Map::new();
         for (name, value) in
             reply.iter().filter(|(name, _)| !matches!(*name, "msg_id" | "in_reply_to"))
         {
-            fields.insert(name.to_owned(), value.get().parse().map_err(malformed)?);
+            let value = value.get().parse().map_err(|error| {
+                let why = format!(": {}", without_place(&error));
+                MalformedReply::new(format!("\"{name}\" is invalid"), why)
+            })?;
+            fields.insert(name.to_owned(), value);
         }
-        let result = Value::Json(Json::Object(fields));
-        self.responses.push(decode_response(&result).map_err(malformed)?);
-        Ok(ClientStep::Done(result))
-    }
-}
-
-struct FinalRequests<W: Workload> {
-    workers: BTreeMap<usize, FinalProgress<W::Response>>,
-}
-
-struct FinalProgress<Response> {
-    last: Option<Response>,
-    responses: u32,
-    /// How many attempts have failed since the last response.
-    failures: u32,
-}
-
-impl<W: Workload> FinalOperations for FinalRequests<W> {
-    fn next(
-        &mut self,
-        worker: usize,
-        last: Option<&Event>,
-        _rng: &mut StdRng,
-    ) -> Option<(Duration, Request)> {
-        let progress = self.workers.entry(worker).or_insert(FinalProgress {
-            last: None,
-            responses: 0,
-            failures: 0,
-        });
-        match last {
-            Some(Event { kind: Kind::Ok, value, .. }) => {
-                let (last, responses) = (decode_response(value).ok(), progress.responses + 1);
-                *progress = FinalProgress { last, responses, failures: 0 };
-            }
-            Some(_) => progress.failures += 1,
-            None => {}
-        }
-        if progress.responses == MAX_FINAL_REQUESTS || progress.failures == MAX_FINAL_ATTEMPTS {
-            return None;
-        }
-        let request = W::final_request(progress.last.as_ref())?;
-        Some((FINAL_BACKOFF * progress.failures, encode_request(&request)))
+        let response = Json::Object(fields);
+        self.responses.push(replies::parse::<W>(request.f, &response)?);
+        Ok(ClientStep::Done(Value::Json(response)))
     }
 }

@@ -16,10 +16,13 @@ pub trait Workload: Sized + 'static {
     const NAME: &'static str;
 
     /// The bodies of the requests: an enum with `#[serde(tag = "type")]`. Each variant is a kind of operation. A run is
-    /// only valid if every kind that clients sent has succeeded at least once.
+    /// only valid if every kind succeeds once the faults have ended (`--must-serve`).
     type Request: Serialize + DeserializeOwned;
 
     /// The bodies of the replies, except errors. If a reply can't be parsed, the operation's outcome is unknown.
+    ///
+    /// Call the successful response to `acquire` `acquire_ok`. Other responses to `acquire` then don't count as progress,
+    /// and another request's success, such as `release_ok`, is malformed.
     type Response: DeserializeOwned;
 
     /// Plans a request. `number` is different for each request of a run, so it can serve as a unique value.
@@ -36,13 +39,14 @@ pub trait Workload: Sized + 'static {
 
     /// The next request of the final phase. This phase starts after the faults, once the nodes have had ten seconds to
     /// recover. `last` is the response to the client's previous request in this phase. A client stops when this
-    /// function returns `None`, after 1,000 requests, or after three failed attempts in a row.
+    /// function returns `None`, or after 1,000 requests. It retries a request that fails, and gives up after five attempts
+    /// during which no client got a response. That makes the run invalid, unless only the leader serves clients.
     fn final_request(last: Option<&Self::Response>) -> Option<Self::Request> {
         let _ = last;
         None
     }
 
-    /// Checks a finished run. If this panics, the verdict is unknown.
+    /// Checks a finished run, without the requests that `--must-serve` adds after it. If this panics, the verdict is unknown.
     fn check(history: &History<Self>) -> Result<(), Violation>;
 }
 

@@ -33,6 +33,8 @@ pub struct Operation<W: Workload> {
     pub client: u64,
     /// When the request was sent. Times can be equal, so use [`precedes`](Self::precedes) to order two operations.
     pub start: Duration,
+    /// When the response or the definite error arrived. `None` if the outcome is unknown.
+    pub end: Option<Duration>,
     /// Whether the request came from [`Workload::final_request`].
     pub is_final: bool,
     index: usize,
@@ -115,6 +117,7 @@ impl<W: Workload> History<W> {
                 node: nodes[operation.node].to_owned(),
                 client,
                 start: invoked.time.since(Time::ZERO),
+                end: ended.map(|event| event.time.since(Time::ZERO)),
                 is_final: invoked.is_final,
                 index,
                 call: Call { start: invoked.index, end: ended.map(|event| event.index) },

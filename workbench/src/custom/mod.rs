@@ -45,9 +45,11 @@
 mod bodies;
 mod client;
 mod definition;
+mod final_requests;
 mod history;
 mod linearizability;
 pub(crate) mod registry;
+mod replies;
 
 pub use self::definition::{Random, Workload};
 pub use self::history::{History, Operation, Outcome, Violation};

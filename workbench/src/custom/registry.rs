@@ -16,6 +16,7 @@ use world::json::value::JsonValue;
 use world::names::NodeNames;
 use world::record::history::{self as record, Value};
 use world::record::judgement::{Judgement, Objection, ObjectionKind};
+use world::record::serving::without_probes;
 use world::time::Time;
 use world::workload::custom::{PLACEHOLDER, in_words};
 use world::workload::{
@@ -23,7 +24,7 @@ use world::workload::{
     SessionOptions, WorkloadKind, WorkloadOptions, WorkloadResults,
 };
 
-use super::bodies::operations_of;
+use super::bodies::variants_of;
 use super::client::CustomSession;
 use super::{History, Workload};
 
@@ -46,7 +47,7 @@ struct Code {
 
 /// Makes `W` available as a value of `--workload`. Panics if its name or its request type is unusable.
 pub fn define<W: Workload>() {
-    let (name, operations) = (W::NAME, operations_of::<W::Request>());
+    let (name, operations) = (W::NAME, variants_of::<W::Request>());
     assert!(
         is_usable(name),
         "a workload cannot be called `{name}`: use lower-case letters, digits and hyphens, and no built-in name"
@@ -116,7 +117,7 @@ fn judge<W: Workload>(
     max_steps: u64,
 ) -> Option<Objection> {
     let check = || {
-        let history = History::new(history, nodes, max_steps);
+        let history = History::new(&without_probes(history), nodes, max_steps);
         W::check(&history.expect("the history must have the workload's current types"))
     };
     match catch_panic(check) {

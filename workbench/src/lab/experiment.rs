@@ -59,8 +59,9 @@ impl Experiment {
         let max_failures = options.targets.max_failures;
         options.targets = Targets { max_failures, excuse_outages: true, ..Targets::default() };
         options.remove_cost_limits();
-        // Remove the liveness check too, because it adds faults and requests that the user didn't ask for.
+        // Remove the liveness and serving checks too, because they add faults and requests that the user didn't ask for.
         options.remove_liveness_check();
+        options.added_mut().must_serve = None;
         // The user chooses every operation, so there is no fraction of reads.
         options.added_mut().read_fraction = None;
         Experiment::of(&options, &Scenario::default())

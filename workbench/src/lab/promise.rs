@@ -29,6 +29,7 @@ pub fn promise(options: &Options, run: &FinishedRun) -> String {
         Some((_, sentence)) => sentence,
         None => match finding {
             Finding::NEVER_OK => "Each kind of operation succeeds at least once".to_owned(),
+            Finding::NOT_SERVING => "After the faults, the nodes serve clients".to_owned(),
             Finding::FAILURES => "Enough requests succeed".to_owned(),
             Finding::MISSED_TARGETS => "The run meets its performance targets".to_owned(),
             Finding("altered-reply") => "Each reply matches its request".to_owned(),
@@ -39,10 +40,10 @@ pub fn promise(options: &Options, run: &FinishedRun) -> String {
 }
 
 fn workload_guarantee(options: &Options) -> String {
-    if options.added().custom_workload.is_some() {
+    let Some(workload) = options.built_in_workload() else {
         return format!("The {} checker accepts the history", options.workload().name());
-    }
-    let Options { workload, workload_options: flags, .. } = options;
+    };
+    let flags = &options.workload_options;
     if workload.flags().contains(&"consistency-models") {
         let models = flags
             .consistency_models()
@@ -59,7 +60,7 @@ fn optional_guarantees(
     options: &Options,
     run: &FinishedRun,
 ) -> Vec<(&'static [&'static str], String)> {
-    let Options { workload, workload_options: flags, .. } = options;
+    let (workload, flags) = (options.workload(), &options.workload_options);
     let takes = |flag| workload.flags().contains(&flag);
     let mut guarantees: Vec<(&[&str], String)> = vec![];
     if let Some(millis) = flags.max_staleness.filter(|_| takes("max-staleness")) {

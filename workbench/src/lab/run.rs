@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
 use serde_json::value::RawValue;
 use world::checker::Verdict;
 use world::compact::SortCompact;
 use world::error::Error;
+use world::random;
 use world::record::history::{Event, Kind};
 use world::text::{joined, listed, truncate};
 use world::time::Time;
@@ -19,6 +21,7 @@ use super::experiment::{Experiment, Prepared};
 use super::limits::MAX_MESSAGES;
 use super::promise::promise;
 use crate::custom::registry::workload_of;
+use crate::options::Options;
 use crate::output::run_info::RunInfo;
 use crate::report::message_window::{MessageWindow, Window};
 use crate::report::page::verdict::VerdictWords;
@@ -46,6 +49,9 @@ pub struct LabRun {
     /// The guarantee that the run broke. For a run without violations, every guarantee that was checked.
     promise: String,
     operations: &'static [&'static str],
+    /// For a custom workload, the fields of one generated request of each kind. The page has forms for the others.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    examples: BTreeMap<&'static str, Option<Json>>,
     /// When the main phase is planned to end.
     end: f64,
     /// Warnings that the run may not reflect how the nodes really behave.
@@ -120,12 +126,26 @@ impl LabRun {
             nth: positions(run, &window)?,
             promise: promise(&options, run),
             operations: options.workload().operations(),
+            examples: examples(&options),
             end: end.seconds(),
             caveats: caveats.iter().map(ToString::to_string).collect(),
             replies: replies(run),
             why,
         })
     }
+}
+
+/// Computes `LabRun::examples`.
+fn examples(options: &Options) -> BTreeMap<&'static str, Option<Json>> {
+    const SAMPLES: usize = 100;
+    let mut examples = BTreeMap::new();
+    if options.built_in_workload().is_none() {
+        let (mut session, rng) = (options.session(), &mut random::generator(1, "examples"));
+        for request in (0..SAMPLES).map(|_| session.next(Time::ZERO, rng)) {
+            examples.entry(request.f).or_insert(request.value);
+        }
+    }
+    examples
 }
 
 pub(super) fn verdict(run: &FinishedRun) -> LabVerdict {

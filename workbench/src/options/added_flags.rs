@@ -11,6 +11,7 @@ use world::plan::liveness::{LivenessCheck, PROBE_INTERVAL};
 use world::plan::races::Race;
 use world::plan::scenario::{Action, Scenario};
 use world::record::history::History;
+use world::record::serving::MustServe;
 use world::record::steady_state::MinorityLinks;
 use world::workload::WorkloadKind;
 
@@ -74,6 +75,11 @@ pub(crate) struct AddedFlags {
         default_missing_value = "true", help_heading = NETWORK)]
     pub fifo: bool,
 
+    /// Who must serve clients once the faults have ended. Each kind of operation must then succeed, and no client may
+    /// give up on its final requests (not in Maelstrom) [default: none; for a workload of your own, cluster]
+    #[arg(long, value_name = "WHO", value_parser = Name::<MustServe>::new(), help_heading = CHECKS)]
+    pub must_serve: Option<MustServe>,
+
     /// After the faults, leave only a bare majority of the nodes connected, and require it to answer within this time.
     /// Operations before this check may fail (not in Maelstrom)
     #[arg(long, value_name = "SECONDS", value_parser = liveness, help_heading = CHECKS)]
@@ -118,7 +124,7 @@ pub(crate) struct AddedFlags {
 
     /// One key may receive at most this percentage of all bytes written to the key-value services. Not checked if fewer
     /// than 40 operations succeed (not in Maelstrom)
-    #[arg(long, value_name = "PERCENT", value_parser = whole(1..=100_u64), help_heading = CHECKS)]
+    #[arg(long, value_name = "PERCENT", value_parser = whole(1..=99_u64), help_heading = CHECKS)]
     pub max_key_share: Option<u64>,
 
     /// Shift each node's wall clock by a constant offset of up to this many milliseconds. Ignored if clocks can't be
@@ -201,6 +207,23 @@ impl Options {
         self.added().liveness.map(|limit| check(self.nodes.count(), limit, seed))
     }
 
+    /// Who must serve at the end. Without the flag, this applies only to the final requests of a custom workload.
+    pub(crate) fn must_serve(&self) -> MustServe {
+        self.added().must_serve.unwrap_or(match self.built_in_workload() {
+            Some(_) => MustServe::None,
+            None => MustServe::Cluster,
+        })
+    }
+
+    /// Makes a custom workload's default for `--must-serve` explicit, so that it sends probes. A scenario sends only the
+    /// requests that it lists, unless it sets the flag itself.
+    pub(super) fn with_serving_probes(mut self) -> Options {
+        if self.built_in_workload().is_none() && self.scenario.is_none() {
+            self.added_mut().must_serve = Some(self.must_serve());
+        }
+        self
+    }
+
     /// Removes the limits on messages, bytes, hot keys and latency.
     pub(crate) fn remove_cost_limits(&mut self) {
         self.added_mut().max_key_share = None;
@@ -218,6 +241,8 @@ impl Options {
     pub(crate) fn complete_plan(&self, mut plan: Plan, seed: u64) -> Plan {
         plan.custom_workload = self.added().custom_workload.map(|custom| custom as _);
         plan.liveness = self.liveness_check(seed);
+        plan.must_serve = self.must_serve();
+        plan.has_serving_probes = self.added().must_serve.is_some();
         plan.max_disk_overhead = self.added().max_disk_overhead;
         plan.requires_write_free_reads = self.added().write_free_reads;
         plan.downtime = self.downtime_check(seed);
@@ -250,7 +275,7 @@ impl Options {
 
     pub(super) fn has_one_final_reader(&self) -> bool {
         let has_final_reads =
-            self.workload_options.final_reads && self.workload.flags().contains(&"final-reads");
+            self.workload_options.final_reads && self.workload().flags().contains(&"final-reads");
         self.added().one_final_reader && has_final_reads
     }
 
@@ -271,9 +296,7 @@ impl Options {
             "the scenario has a cas, which no-cas excludes: remove one of them".to_owned()
         } else if liveness.is_some() && !self.supports_liveness() {
             format!("--liveness is for {LIVENESS_WORKLOADS}, not for {workload}: remove the flag")
-        } else if *consensus
-            && (!self.supports_liveness() || self.added().custom_workload.is_some())
-        {
+        } else if *consensus && (!self.supports_liveness() || self.built_in_workload().is_none()) {
             format!("--consensus is for {LIVENESS_WORKLOADS}, not for {workload}: remove the flag")
         } else if *probe_one_node && liveness.is_none() {
             "--probe-one-node has no effect without --liveness: add --liveness 5".to_owned()

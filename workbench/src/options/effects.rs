@@ -3,6 +3,8 @@
 use std::path::Path;
 
 use world::error::Error;
+use world::plan::RECOVERY;
+use world::record::serving::MustServe;
 use world::text::{counted, listed};
 use world::workload::WorkloadKind;
 
@@ -49,8 +51,8 @@ impl Options {
             ("--max-latency", self.targets.max_latency.is_some()),
         ];
         for (flag, is_set) in about_values {
-            let is_own = self.workload.flags().contains(&flag.trim_start_matches('-'));
-            if is_set && self.workload.values().is_none() && !is_own {
+            let is_own = self.workload().flags().contains(&flag.trim_start_matches('-'));
+            if is_set && self.workload().values().is_none() && !is_own {
                 let name = self.workload().name();
                 return Err(Error::Asked(format!(
                     "{flag} checks the values that clients add to the cluster, and {name} has none: \
@@ -87,6 +89,24 @@ impl Options {
             ));
         }
         Ok(())
+    }
+
+    /// Notes the limits on durations that are too long to be exceeded in this run. They aren't errors, because a
+    /// challenge's limits stay in place when its run is shortened.
+    fn notes_on_long_limits(&self) -> Vec<String> {
+        let main_phase = self.time_limit.as_millis() as u64;
+        let whole_run =
+            main_phase + self.added().recovery_time.unwrap_or(RECOVERY).as_millis() as u64;
+        let limits = [
+            ("--max-staleness", self.workload_options.max_staleness, main_phase),
+            ("--max-median-latency", self.targets.max_median_latency, whole_run),
+            ("--max-latency", self.targets.max_latency, whole_run),
+        ];
+        let notes = limits.into_iter().filter_map(|(flag, limit, length)| {
+            let limit = limit.filter(|limit| *limit >= length && self.scenario.is_none())?;
+            Some(format!("{flag} {limit} can't be exceeded in {length} ms: raise --time-limit"))
+        });
+        notes.collect()
     }
 
     /// Returns a note for each flag that has no effect, or behaves differently than in Maelstrom. These are not errors,
@@ -133,13 +153,17 @@ impl Options {
         if self.added().separate_saves && uses_only_nemesis && !self.has_kills() {
             notes.push("--separate-saves has no effect without kills".into());
         }
-        if self.added().recovery_time.is_some() && self.session().final_operations().is_none() {
+        if self.added().recovery_time.is_some()
+            && self.session().final_operations().is_none()
+            && self.must_serve() == MustServe::None
+        {
             notes.push("--recovery-time has no effect without final reads".into());
         }
+        notes.extend(self.notes_on_long_limits());
         if self.added().one_final_reader && !self.has_one_final_reader() {
             notes.push("--one-final-reader has no effect without --final-reads".into());
         }
-        if self.topology.is_some() && !self.workload.has_topology() {
+        if self.topology.is_some() && !self.workload().has_topology() {
             notes.push(format!(
                 "--topology has no effect on {workload}: only broadcast sends one to nodes"
             ));
@@ -158,10 +182,10 @@ impl Options {
             notes.push(format!(
                 "--concurrency: using {workers} clients, not {requested}. For {workload}, Maelstrom only accepts \
                  multiples of {}n",
-                self.workload.worker_group(1)
+                self.workload().worker_group(1)
             ));
         }
-        if self.strict && self.workload.values().is_some() && workers < self.nodes.count() {
+        if self.strict && self.workload().values().is_some() && workers < self.nodes.count() {
             notes.push(
                 "--strict has no effect on the nodes without a client, which get no final read: \
                  use --concurrency 1n"

@@ -85,7 +85,8 @@ const FOR_VALUES_WITH_FAULTS: [ShortRun; 4] =
     [(2.0, 20, Uniform), (2.0, 100, Exponential), (5.0, 100, Uniform), (10.0, 100, Exponential)];
 
 impl Options {
-    /// The options for one seed's run, with the random choices of `--draw` and `--faults` applied.
+    /// The options for one seed's run, with the random choices of `--draw` and `--faults` applied. A custom workload
+    /// also gets its default for `--must-serve`.
     pub fn for_seed(&self, seed: u64) -> Options {
         let mut drawn = self.clone().with_faults_of(seed);
         if self.is_drawing() {
@@ -98,7 +99,7 @@ impl Options {
             }
             drawn.drawing = Drawing::Done;
         }
-        drawn
+        drawn.with_serving_probes()
     }
 
     /// A suffix for the run's description, such as ", varied by each seed". After `for_seed`, lists the random choices.
@@ -226,7 +227,7 @@ impl Options {
     }
 
     fn short_runs(&self) -> &'static [ShortRun] {
-        match self.workload.values() {
+        match self.workload().values() {
             None => &FOR_REQUESTS,
             Some(_) if self.nemesis.is_empty() => &FOR_VALUES,
             Some(_) => &FOR_VALUES_WITH_FAULTS,
@@ -244,7 +245,7 @@ impl Options {
 
     /// Whether an operation needs no message between nodes, and little time to check.
     fn has_cheap_operations(&self) -> bool {
-        let is_one_set = self.workload.values().is_some() && self.nodes.count() == 1;
+        let is_one_set = self.workload().values().is_some() && self.nodes.count() == 1;
         is_one_set || self.workload == WorkloadKind::UniqueIds
     }
 }

@@ -46,6 +46,11 @@ impl Options {
 
     /// The text of a scenario file with these flags, steps and seed.
     pub fn render_scenario(&self, scenario: &Scenario, seed: u64) -> String {
+        self.clone().with_serving_probes().render_exactly(scenario, seed)
+    }
+
+    /// Like [`Options::render_scenario`], but adds no flag that only a run without a scenario has by default.
+    pub(crate) fn render_exactly(&self, scenario: &Scenario, seed: u64) -> String {
         let file = render(&self.settings(seed), scenario, &self.nodes);
         match self.drawing {
             Drawing::Done => format!("# {}\n{file}", self.introduction()),

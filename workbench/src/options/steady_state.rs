@@ -83,6 +83,14 @@ impl Options {
             format!(
                 "--max-downtime needs a minority, and so at least {MIN_NODES} nodes: raise --node-count"
             )
+        } else if let Some((limit, measured)) = max_downtime.zip(liveness)
+            && u128::from(limit) >= measured.as_millis()
+        {
+            format!(
+                "--max-downtime {limit} has no effect, because downtime is measured for only {} ms: lower the \
+                 limit, or raise --liveness",
+                measured.as_millis()
+            )
         } else if minority_links.is_some() && max_downtime.is_none() {
             "--minority-links has no effect without --max-downtime: add --max-downtime 400"
                 .to_owned()

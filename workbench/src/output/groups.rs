@@ -239,6 +239,8 @@ fn describe(failure: &str) -> String {
         "disk-overhead" => "a disk that is too large",
         "writes-on-read" => "reads that write to disk",
         "no-progress" => "a majority that did not answer in time",
+        "not-serving" => "nodes that did not serve clients at the end",
+        "untested" => "a check that had nothing to judge",
         "failures" => "too many failed operations",
         "a node failed" => "a failed node",
         "invalid-output" => "invalid output",

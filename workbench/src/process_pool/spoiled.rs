@@ -39,7 +39,12 @@ pub fn may_explain(delay: Delay, results: &Results) -> bool {
     // The checker lists safety violations first. So if the first finding is about liveness, safety wasn't violated.
     let is_only_slow = matches!(
         results.workload.findings().first(),
-        Some(&Finding::NO_PROGRESS | &Finding::STALLED_RECONFIGURATION | &Finding::DOWNTIME)
+        Some(
+            &Finding::NO_PROGRESS
+                | &Finding::NOT_SERVING
+                | &Finding::STALLED_RECONFIGURATION
+                | &Finding::DOWNTIME
+        )
     );
     let is_wrong = results.workload.verdict() == Verdict::Invalid && !is_only_slow;
     let is_conclusive = is_wrong && !delay.is_backlog;

@@ -48,7 +48,7 @@ impl Case {
     }
 
     pub(crate) fn render(&self) -> String {
-        self.options.render_scenario(&self.scenario, self.seed)
+        self.options.render_exactly(&self.scenario, self.seed)
     }
 
     /// The scenario's operations, in order.
@@ -109,7 +109,7 @@ impl Case {
             Action::Operation { .. } | Action::Heal | Action::Nodes(_) => None,
         });
         started.enumerate().for_each(|(number, partition)| partition.number = number);
-        let handing_over = self.options.workload.values().map(|values| values.f);
+        let handing_over = self.options.workload().values().map(|values| values.f);
         let values = steps.iter_mut().filter_map(|step| match &mut step.action {
             Action::Operation { f, value, .. } if Some(*f) == handing_over => Some(value),
             _ => None,

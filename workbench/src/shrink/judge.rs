@@ -23,7 +23,7 @@ pub trait Judge {
 
 /// How an attempt ended.
 pub enum Attempt {
-    /// The run failed. If a node crashed, the string identifies the panic or exception.
+    /// The run failed. The string identifies a node's panic or exception, or a custom workload's violation.
     Failed(FailureKind, Option<String>, Box<Recording>),
     /// The run did not fail.
     Passed(Verdict),

@@ -16,6 +16,7 @@ use world::record::history::{History, Value};
 use world::record::liveness::probes;
 use world::record::membership::MembershipHistory;
 use world::record::outages::Verb;
+use world::record::serving::without_probes;
 use world::record::steady_state::{DiskWrites, DowntimeWindow, Measurement};
 use world::time::Time;
 
@@ -27,6 +28,7 @@ impl FailureKind {
     pub(super) fn is_after_faults(self) -> bool {
         let findings = [
             Finding::NO_PROGRESS,
+            Finding::NOT_SERVING,
             Finding::STALLED_RECONFIGURATION,
             Finding::DISK_OVERHEAD,
             Finding::WRITES_ON_READ,
@@ -47,10 +49,15 @@ impl Case {
         failure: FailureKind,
         history: &History,
     ) -> Option<Case> {
-        let (FailureKind::Found(finding), true) = (failure, failure.is_after_faults()) else {
-            return self.with_liveness_check_as_steps(history);
-        };
         let mut case = self.clone();
+        case.options
+            .added_mut()
+            .must_serve
+            .take_if(|_| failure != FailureKind::Found(Finding::NOT_SERVING));
+        let (FailureKind::Found(finding), true) = (failure, failure.is_after_faults()) else {
+            let as_steps = case.with_liveness_check_as_steps(&without_probes(history));
+            return as_steps.or((case.options != self.options).then_some(case));
+        };
         // Set the kind of link failure explicitly, so that the scenario file records it.
         case.options.added_mut().minority_links =
             self.options.downtime_check(self.seed).map(|check| check.links());

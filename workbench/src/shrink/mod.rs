@@ -42,6 +42,7 @@ pub(crate) mod parallel;
 mod passes;
 mod search;
 mod simulator;
+mod violation;
 
 pub use case::Case;
 pub use failure::FailureKind;

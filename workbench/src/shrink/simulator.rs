@@ -10,10 +10,10 @@ use world::network::delays::Delay;
 use world::plan::Plan;
 use world::record::journal::Journal;
 
-use super::MAX_RUNS;
 use super::case::Case;
 use super::failure::FailureKind;
 use super::judge::{Attempt, Judge};
+use super::{MAX_RUNS, violation};
 use crate::output::panics::FatalException;
 use crate::run::check_scenario;
 use crate::simulation::simulate_plan;
@@ -28,7 +28,7 @@ const STEPS_PER_OPERATION: usize = 10;
 
 pub struct Simulator<'a> {
     program: &'a Program,
-    /// The signature of the original run's panic, if any. Crashes with a different signature are ignored.
+    /// The signature of the original run's panic or custom violation, if any. Failures with a different signature are ignored.
     pub exception: Option<String>,
     /// What the runs have cost so far, in messages.
     work: u64,
@@ -71,8 +71,9 @@ impl Judge for Simulator<'_> {
     fn attempt(&mut self, case: &Case, delays: &[Delay]) -> Attempt {
         self.spend(case.operations().len());
         match attempt(self.program, case, delays, &mut self.work) {
-            Attempt::Failed(FailureKind::NodeFailed, exception, _)
-                if exception != self.exception =>
+            Attempt::Failed(failure, exception, _)
+                if (failure == FailureKind::NodeFailed || exception.is_some())
+                    && exception != self.exception =>
             {
                 Attempt::Passed(Verdict::Unknown)
             }
@@ -101,7 +102,9 @@ pub fn attempt(program: &Program, case: &Case, delays: &[Delay], work: &mut u64)
     }
     let results = check_scenario(&recording, options);
     match FailureKind::of(&results) {
-        Some(failure) => Attempt::Failed(failure, None, Box::new(recording)),
+        Some(failure) => {
+            Attempt::Failed(failure, violation::signature(&recording.history), Box::new(recording))
+        }
         None => Attempt::Passed(results.verdict),
     }
 }

@@ -82,18 +82,32 @@ fn the_data_of_lin_kv_is_one_value_for_each_key() {
     );
     let (_, sizes) = DiskSizes::find(&run.recording.history).unwrap();
     assert_eq!(sizes.data, r#"{"7":2,"10":0}"#.len() as u64);
-    assert_eq!(run.results.verdict, Verdict::Valid);
 }
 
 #[test]
-fn empty_disks_are_reported_as_not_checked() {
+fn empty_disks_leave_the_verdict_unknown() {
     let run = run_scenario::<InLinKv<true>>(&format!(
         "{LISTS}max-disk-overhead = 0\nwrite-free-reads = true"
     ));
-    assert_eq!(run.results.verdict, Verdict::Valid);
+    assert_eq!(run.results.verdict, Verdict::Unknown);
     for label in ["Disk overhead", "Idle reads"] {
         assert_eq!(row(&run, label), "not checked, because the nodes' disks are empty");
     }
+}
+
+#[test]
+fn a_cluster_that_stops_for_good_does_not_pass_a_long_downtime_limit() {
+    // The measurement lasts from 4 s to 6 s, so the gap stays within the limit.
+    let started = std::sync::OnceLock::new();
+    let stops = Program::of::<InLinKv<true>>().filtered(move |message, _| {
+        let age = started.get_or_init(tokio::time::Instant::now).elapsed();
+        (age.as_millis() < 4_300).then_some(message)
+    });
+    let flags =
+        "-w txn-list-append --node-count 3 --time-limit 0.01 --liveness 2 --max-downtime 1900";
+    let run = judge_run(stops, &flags.parse().unwrap(), 1).unwrap();
+    assert_eq!(run.results.verdict, Verdict::Unknown, "{}", run.printed());
+    assert!(row(&run, "Not tested").starts_with("--max-downtime"), "{}", run.printed());
 }
 
 #[test]
@@ -299,6 +313,7 @@ fn flags_without_effect_are_rejected() {
         ("-w unique-ids --liveness 5 --max-disk-overhead 9", "is for lin-kv and txn-list-append"),
         ("-w unique-ids --liveness 5 --write-free-reads", "is for lin-kv and txn-list-append"),
         ("-w lin-kv --liveness 5 --max-downtime 400 --node-count 2", "at least 3 nodes"),
+        ("-w lin-kv --liveness 3 --max-downtime 3000", "measured for only 3000 ms"),
         ("-w lin-kv --liveness 5 --max-downtime 199", "200"),
         ("-w lin-kv --liveness 5 --minority-links partial", "no effect without --max-downtime"),
     ] {

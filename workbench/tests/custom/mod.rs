@@ -1,5 +1,6 @@
 //! Workloads that users define. The contract suite tests them with every command.
 
+mod evidence;
 mod model;
 mod tickets;
 

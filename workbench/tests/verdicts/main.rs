@@ -1,6 +1,7 @@
 //! Tests the verdicts for the known-bad nodes. This is a package of its own, so that `make test`
 //! needn't compile the workbench's other tests and their dependencies.
 
+mod after_faults;
 #[path = "../../../book/stages/causal-broadcast/src/lib.rs"]
 #[expect(clippy::enum_variant_names, reason = "the protocol has named them")]
 mod causal;

@@ -283,7 +283,7 @@ fn root() -> PathBuf {
 }
 
 /// Why a run is invalid: the workload's findings, and the names of other checks that failed.
-fn invalid(results: &Results) -> Vec<&'static str> {
+pub fn invalid(results: &Results) -> Vec<&'static str> {
     let is_invalid = |verdict| verdict == Verdict::Invalid;
     let findings = results.workload.findings().into_iter().map(|finding| finding.0);
     let own = findings.filter(|_| is_invalid(results.workload.verdict()));

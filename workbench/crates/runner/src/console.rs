@@ -41,7 +41,7 @@ pub enum Phase {
     SetUp,
     /// Clients send requests while faults are injected.
     Main,
-    /// The network has healed, and clients send no requests.
+    /// The network has healed, and clients send no requests, except for the probes of `--must-serve`.
     Recovery,
     /// Each client executes the workload's final operations, such as a last read.
     Final,

@@ -43,6 +43,11 @@ const formsOf = (workload, fresh, current = 0) => {
   }[workload] ?? [];
 };
 
+/** The form of an operation that has no form of its own. Its field starts with the run's example, if there is one. */
+const jsonForm = ({ examples = {} }, op) => examples[op] === null
+  ? requestForm(op, op)
+  : requestForm(op, op, [jsonField(JSON.stringify(examples[op]) ?? "")], (value) => value);
+
 /** The step of a form with these texts in its fields. Throws if one is not what the field takes. */
 const requestStep = ({ op, parts, value }, node, at, texts = []) => {
   const values = parts.filter((part) => part.type).map(({ type, initial }, place) => {
@@ -71,7 +76,7 @@ const formsFor = (run, steps, at) => {
   const used = steps.map(({ value }) => value).flat(Infinity).filter(Number.isInteger);
   const own = formsOf(run.workload, Math.max(0, ...used) + 1, lastWritten(run, at));
   const others = run.operations.filter((op) => !own.some((form) => form.op === op));
-  return [...own, ...others.map((op) => requestForm(op, op, [jsonField("")], (value) => value))];
+  return [...own, ...others.map((op) => jsonForm(run, op))];
 };
 
 /** The part of a node's menu in which a client asks it for something. `take` is given the step. */

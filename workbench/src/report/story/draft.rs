@@ -21,6 +21,7 @@ use world::workload::{Results, WorkloadKind};
 use super::abridge::{Part, abridge, restore};
 use super::activity::{self, uses_disk};
 use super::calls::{self, CallDetail, CallFilter};
+use super::final_requests::OmittedFinals;
 use super::fold::{FoldRules, Folding};
 use super::interruptions::Interruptions;
 use super::line::{Importance, Line, Rank, Style, row};
@@ -65,6 +66,7 @@ struct Source<'a> {
     interruptions: Interruptions<'a>,
     /// The part of the run that is shown, or `None` for the whole run.
     period: Option<ShownPeriod>,
+    omitted_finals: Option<OmittedFinals>,
 }
 
 /// A story before it is abridged.
@@ -129,6 +131,11 @@ impl<'a> Source<'a> {
         });
         messages
             .retain(|message| period.as_ref().is_none_or(|period| period.contains(message.sent)));
+        let failing: Vec<usize> = failing.map(|(_, invoked, _)| invoked.index).collect();
+        let omitted_finals = OmittedFinals::of(history, &failing);
+        if let Some(omitted) = &omitted_finals {
+            messages.retain(|message| omitted.keeps_message(message.sent));
+        }
         let is_about_value = violation
             .as_ref()
             .is_some_and(|violation| matches!(violation.focus.messages, FocusMessages::Value(_)));
@@ -139,7 +146,8 @@ impl<'a> Source<'a> {
             history,
             past: has_past.then(|| CausalPast::of(&messages, &symptoms)),
             messages,
-            failing: failing.map(|(_, invoked, _)| invoked.index).collect(),
+            failing,
+            omitted_finals,
             symptoms,
             txn_keys: paragraph.iter().flat_map(calls::keys_named_in).collect(),
             interruptions: Interruptions::of(violation.as_ref(), info, history),
@@ -196,6 +204,7 @@ impl<'a> Source<'a> {
         lines.extend(operations::lines(message_window, history, |invoked| {
             match failing.contains(&invoked.index) {
                 true => Some(Importance::Essential),
+                false if invoked.is_final && self.omitted_finals.is_some() => None,
                 false => self.shows(invoked.time).then_some(importance),
             }
         }));
@@ -233,10 +242,12 @@ impl<'a> Source<'a> {
         lines.extend(logs.into_iter().chain(later));
         // The sort is stable, so lines of equal rank keep the order above.
         lines.sort_compact_by_key(|line| (line.time, line.rank));
-        let remarks = [omitted_steps, omitted_messages, omitted_disks, omitted_logs]
-            .into_iter()
-            .flatten()
-            .collect();
+        let omitted_finals = self.omitted_finals.as_ref().map(OmittedFinals::remark);
+        let remarks =
+            [omitted_steps, omitted_finals, omitted_messages, omitted_disks, omitted_logs]
+                .into_iter()
+                .flatten()
+                .collect();
         Draft { lines, remarks, max_lines }
     }
 

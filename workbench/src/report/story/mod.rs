@@ -19,6 +19,7 @@ mod calls;
 mod claims;
 mod draft;
 mod exchanges;
+mod final_requests;
 mod fold;
 mod interruptions;
 mod line;

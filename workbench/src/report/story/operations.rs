@@ -6,6 +6,7 @@ use world::endpoint::Endpoint;
 use world::json::fields::Fields;
 use world::record::history::{Event, Failure, History, Kind};
 use world::record::liveness::probes;
+use world::record::serving;
 use world::text::{counted, cut};
 use world::time::Time;
 
@@ -28,7 +29,9 @@ pub fn lines(
     let events =
         history.pairs().flat_map(|(_, invoked, completed)| completed.into_iter().chain([invoked]));
     let quoter = Quoter::new(events.map(words));
-    let first_probe = probes(history).next().map_or(usize::MAX, |(_, invoked, _)| invoked.index);
+    let serving = serving::first_probe(history).and_then(|first| history.pairs().nth(first));
+    let first_probe =
+        probes(history).next().or(serving).map_or(usize::MAX, |(_, invoked, _)| invoked.index);
     let mut lines: Vec<Line> = vec![];
     // Repeated operations share one line. This map holds the index of that line, and the times of the repeats.
     let mut repeats = BTreeMap::<(bool, String), (usize, Vec<Time>)>::new();
@@ -64,7 +67,7 @@ pub fn lines(
         let node = &nodes[operation.node];
         let text = format!("{is_final}{} at {node}: {reply}{later}", request.trim());
         // Two kinds of operation are merged when they repeat: final operations, and failed probes. A probe is a request
-        // from the liveness check, which keeps sending probes until one succeeds.
+        // from the liveness or serving check, which keeps sending probes until one succeeds.
         let has_failed = completed.is_some_and(|event| event.failure.is_some());
         let is_probe = invoked.index >= first_probe && importance < Importance::Essential;
         let key = match invoked.is_final {

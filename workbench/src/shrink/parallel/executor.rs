@@ -12,6 +12,7 @@ use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::run::{FinishedRun, check_scenario};
 use crate::shrink::case::Case;
 use crate::shrink::failure::FailureKind;
+use crate::shrink::violation;
 
 /// The timeout of [`Executor::next`]. It is short, so that the caller can react to Ctrl-C.
 const POLL: Duration = Duration::from_millis(100);
@@ -39,7 +40,7 @@ pub trait CaseRun {
     /// How the run failed, or `None` if it passed.
     fn failure(&self) -> Option<FailureKind>;
 
-    /// If a node crashed, the signature of its exception.
+    /// The signature of a node's crash, or of a custom workload's violation.
     fn exception(&self) -> Option<String> {
         None
     }
@@ -53,7 +54,10 @@ impl CaseRun for ProcessRun {
     }
 
     fn exception(&self) -> Option<String> {
-        FatalException::signature_in(self.outcome.as_ref().err()?)
+        match &self.outcome {
+            Ok(_) => violation::signature(&self.record().history),
+            Err(error) => FatalException::signature_in(error),
+        }
     }
 
     fn record(&self) -> FinishedRun<'_> {

@@ -15,11 +15,14 @@ use world::record::recording::Recording;
 
 use crate::shrink::MAX_RUNS;
 use crate::shrink::case::Case;
-use crate::shrink::judge::Judge;
+use crate::shrink::judge::{Attempt, Judge};
 use crate::shrink::search::{Over, Search};
 
 /// The maximum number of times that the passes in `REFINEMENTS` are repeated.
 const MAX_CYCLES: usize = 16;
+
+/// A result with this many operations is worth another search.
+const LARGE: usize = 12;
 
 /// Tries simpler versions of the smallest failing run so far, and keeps the versions that still fail.
 pub type Pass<J> = fn(&mut Search<J>) -> Result<(), Over>;
@@ -62,7 +65,17 @@ impl<J: Judge> Search<J> {
         self.is_time_expensive =
             self.best.options.added().liveness.is_some() || self.best.is_chaotic();
         self.narrow(first)?;
-        self.refine(MAX_CYCLES)
+        self.refine(MAX_CYCLES)?;
+        // The coarse passes often succeed on a run that the refinements have simplified, so start again.
+        let mut before = usize::MAX;
+        while (LARGE..before).contains(&self.best.operations().len()) {
+            before = self.best.operations().len();
+            let Attempt::Failed(.., recording) = self.judge.attempt(&self.best, &[]) else { break };
+            self.remember(&recording);
+            self.narrow(&recording)?;
+            self.refine(MAX_CYCLES)?;
+        }
+        Ok(())
     }
 
     /// Runs the passes that remove most of the original run, once each.

@@ -17,6 +17,7 @@ mod multi_paxos;
 mod races;
 mod raft;
 mod registers;
+mod saboteurs;
 mod shrinking;
 mod store;
 mod transactions;

@@ -21,7 +21,7 @@ pub const RUNS: &[(&str, &str)] = &[
     ("restarted-ids", "make simulate MODULE=restarted-ids SEED=1"),
     ("snowflake-ids", "make sweep MODULE=snowflake-ids SEEDS=10"),
     ("ordered", "make simulate MODULE=ordered SEED=1"),
-    ("bounded", "make simulate MODULE=bounded SEED=1"),
+    ("bounded", "make simulate MODULE=bounded SEED=1 FLAGS=\"--must-serve none\""),
     ("neighbours", "make simulate MODULE=neighbours SEED=1"),
     ("anti-entropy", "make sweep MODULE=anti-entropy CHALLENGE=broadcast-3c SEEDS=100 DRAW=no"),
     (

@@ -20,6 +20,10 @@ impl Finding {
     pub const NEVER_OK: Finding = Finding("never-ok");
     /// After the faults ended, the cluster did not answer requests in time (`--liveness`).
     pub const NO_PROGRESS: Finding = Finding("no-progress");
+    /// After the faults ended, some kind of operation didn't succeed, or a final client gave up (`--must-serve`).
+    pub const NOT_SERVING: Finding = Finding("not-serving");
+    /// A check had nothing to judge.
+    pub const UNTESTED: Finding = Finding("untested");
     /// After the faults ended, the cluster did not acknowledge a membership change in time.
     pub const STALLED_RECONFIGURATION: Finding = Finding("stalled-reconfiguration");
     /// The cluster was unavailable for too long, although a majority stayed connected (`--max-downtime`).

@@ -131,6 +131,11 @@ impl Network {
         self.latency_end = Some(end);
     }
 
+    /// Stops losing messages at random. Losses that are planned for individual messages still apply.
+    pub fn end_loss(&mut self) {
+        self.conditions.loss = 0.0;
+    }
+
     /// Holds back all new messages from one node to another until `release`.
     pub fn hold(&mut self, from: usize, to: usize, release: Instant) {
         self.hold_sent_before(from, to, release, release);

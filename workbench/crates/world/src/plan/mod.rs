@@ -34,11 +34,12 @@ use crate::network::faults::MessageFaults;
 use crate::network::hold::Hold;
 use crate::random;
 use crate::record::outages::Verb;
+use crate::record::serving::MustServe;
 use crate::time::Time;
 use crate::workload::{CustomWorkload, Session};
 
 /// The time that nodes get to recover between the last heal and the final operations. Maelstrom waits just as long.
-const RECOVERY: Duration = Duration::from_secs(10);
+pub const RECOVERY: Duration = Duration::from_secs(10);
 
 /// The parameters of a random plan, apart from the seed.
 #[derive(Debug, Clone)]
@@ -65,6 +66,10 @@ pub struct Plan {
     pub delays: Option<Vec<Delay>>,
     /// The liveness check that follows the main phase (`--liveness`).
     pub liveness: Option<LivenessCheck>,
+    /// Who must serve clients once the faults have ended (`--must-serve`).
+    pub must_serve: MustServe,
+    /// Whether `must_serve` may be tested with extra requests. If not, it applies only to the final requests.
+    pub has_serving_probes: bool,
     /// Limits the data on each disk after the liveness check (`--max-disk-overhead`). The limit is twice the size of
     /// the clients' data, plus this many bytes.
     pub max_disk_overhead: Option<u64>,
@@ -145,6 +150,8 @@ impl Plan {
             custom_workload: None,
             delays: None,
             liveness: None,
+            must_serve: MustServe::None,
+            has_serving_probes: false,
             max_disk_overhead: None,
             requires_write_free_reads: false,
             downtime: None,
@@ -327,13 +334,21 @@ impl Plan {
         self.has_partitions || self.liveness.is_some()
     }
 
+    fn recovery(&self) -> Duration {
+        self.recovery_time.unwrap_or(RECOVERY)
+    }
+
+    /// How long the serving check retries its probes. A short `--recovery-time` doesn't reduce it.
+    pub fn serving_limit(&self) -> Duration {
+        2 * self.recovery().max(RECOVERY)
+    }
+
     /// When the final operations start, if the network healed at the time `healed`.
     pub fn final_time(&self, healed: Time) -> Time {
-        let recovery = self.recovery_time.unwrap_or(RECOVERY);
         // A scenario can set the time of the final operations. But a liveness check delays the heal, possibly past that
         // time. In that case, ignore the scenario's time, so that the nodes can still recover.
         let planned = self.final_time.filter(|time| self.liveness.is_none() || *time > healed);
-        planned.map_or(healed + recovery, |time| time.max(healed))
+        planned.map_or(healed + self.recovery(), |time| time.max(healed))
     }
 
     /// The order in which the workers start their final operations.

@@ -145,6 +145,22 @@ impl Failure {
         self.code().is_some_and(ErrorCode::is_definite)
     }
 
+    /// Whether the node executed the request, and declined it because of its data. An error code of the application's
+    /// own counts too.
+    pub fn is_about_data(&self) -> bool {
+        use ErrorCode::{KeyAlreadyExists, KeyDoesNotExist, PreconditionFailed};
+        self.code().is_some_and(|code| {
+            matches!(code, KeyDoesNotExist | KeyAlreadyExists | PreconditionFailed)
+                || code.name().is_none()
+        })
+    }
+
+    /// Whether a retry would fail too, because the node and its client don't understand each other.
+    pub fn is_permanent(&self) -> bool {
+        matches!(self, Failure::Malformed { .. })
+            || matches!(self.code(), Some(ErrorCode::NotSupported | ErrorCode::MalformedRequest))
+    }
+
     /// The code of an error reply, if it is a whole number.
     pub(crate) fn code(&self) -> Option<ErrorCode> {
         let Failure::Reply { code, .. } = self else { return None };
@@ -313,6 +329,17 @@ impl History {
             let completed = operation.completed.map(|index| &self.events[index]);
             (operation, &self.events[operation.invoked], completed)
         })
+    }
+
+    /// The history as it was just before the operation with this index was invoked. No other operation may have been
+    /// running at that moment.
+    pub(crate) fn before(&self, operation: usize) -> History {
+        let mut earlier = self.clone();
+        if let Some(first) = self.operations.get(operation) {
+            earlier.events.truncate(first.invoked);
+            earlier.operations.truncate(operation);
+        }
+        earlier
     }
 
     /// Records that `process` sent a request to `node`.

@@ -1,5 +1,6 @@
 //! The record of a run: its operations, messages and faults, and what each node logged, stored and reported.
 
+pub(crate) mod absences;
 pub mod activity;
 pub mod bytes;
 pub mod claims;
@@ -20,6 +21,7 @@ pub mod outages;
 pub mod partitions;
 pub mod propagation;
 pub mod recording;
+pub mod serving;
 pub mod shown;
 pub mod states;
 pub mod steady_state;

@@ -148,7 +148,8 @@ pub fn record(
     history.nemesis(time, verb.name(), Value::Json(hit.iter().map(result).collect()));
 }
 
-/// The outages of a run, in the order in which they began.
+/// The outages of a run, in the order in which they began. They include destructions, as kills that never end. That
+/// suits reports, but checks must use `absences` instead.
 pub fn outages(history: &History) -> Vec<Outage> {
     let mut outages: Vec<Outage> = vec![];
     let mut open: BTreeMap<&str, usize> = BTreeMap::new();

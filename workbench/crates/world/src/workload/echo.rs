@@ -85,6 +85,10 @@ impl Session for EchoClient {
         Ok(Request { f: "echo", value: Some(payload.clone()) })
     }
 
+    fn probe_of_each_kind(&self, _history: &History, number: usize) -> Vec<Request> {
+        vec![Request { f: "echo", value: Some(json!(format!("Please echo {number}"))) }]
+    }
+
     fn client(&self) -> Box<dyn Client> {
         Box::new(EchoClient)
     }

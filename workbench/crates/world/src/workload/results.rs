@@ -10,8 +10,11 @@ use super::checks::disk_overhead::DiskOverhead;
 use super::checks::downtime::Downtime;
 use super::checks::liveness::Liveness;
 use super::checks::reconfiguration::Reconfigurations;
+use super::checks::run_workload::RunWorkload;
+use super::checks::serving::Serving;
+use super::checks::untested::Untested;
 use super::checks::write_free_reads::WriteFreeReads;
-use super::checks::{CombinedResults, bytes, costs, excuses, failures};
+use super::checks::{Check, CombinedResults, bytes, costs, excuses, failures};
 use super::explanation::clock_notes::mention_clocks;
 use super::explanation::one_of_each_first;
 use super::set::{ValueOperation, ValuesResults};
@@ -27,12 +30,13 @@ use crate::record::hottest_key::HottestKey;
 use crate::record::invalid_output::InvalidOutput;
 use crate::record::journal::TrafficByKind;
 use crate::record::outages::outages;
+use crate::record::serving::without_probes;
 use crate::record::steady_state::Measurement;
 
 /// The record of a run, as input for the checks.
 #[derive(Debug, Clone, Copy)]
 pub struct Input<'a> {
-    /// The workload that the clients ran.
+    /// The workload that the clients ran, or a placeholder if `history` has the judgement of a custom workload.
     pub workload: WorkloadKind,
     /// The nodes of the run.
     pub nodes: &'a NodeNames,
@@ -162,7 +166,7 @@ pub struct Results {
 
 /// Runs every check on `input`.
 pub fn check(input: &Input) -> Results {
-    check_with(|| input.workload.check(input), input)
+    check_with(|workload, judged| workload.check(judged), input).requiring_evidence(input)
 }
 
 /// Like [`check`], but for a scenario (a scripted run).
@@ -171,7 +175,7 @@ pub fn check(input: &Input) -> Results {
 /// also have failed on a correct server. If all failures are excused, the `stats` and `availability` checks pass.
 /// However, `--availability total` accepts no excuses.
 pub fn check_scenario(input: &Input) -> Results {
-    let mut results = check_with(|| input.workload.check_scenario(input), input);
+    let mut results = check_with(|workload, judged| workload.check_scenario(judged), input);
     let Results { stats, availability, workload, targets, .. } = &mut results;
     if stats.verdict != Verdict::Valid || availability.verdict != Verdict::Valid {
         let unexcused = excuses::unexcused(input);
@@ -185,20 +189,27 @@ pub fn check_scenario(input: &Input) -> Results {
         }
     }
     targets.retain(|target| target.measured.is_some());
-    Results { verdict: results.worst_verdict(), ..results }
+    Results { verdict: results.worst_verdict(), ..results }.requiring_evidence(input)
 }
 
 /// Runs the workload's own `check`, then the shared checks. For a custom workload, the history already holds the
 /// workload's result, so `check` isn't called.
-fn check_with(check: impl FnOnce() -> Arc<dyn WorkloadResults>, input: &Input) -> Results {
+fn check_with(
+    check: impl FnOnce(WorkloadKind, &Input) -> Arc<dyn WorkloadResults>,
+    input: &Input,
+) -> Results {
     let (history, nodes) = (input.history, input.nodes);
-    let workload = history.judgement().map_or_else(check, |judgement| Arc::new(judgement.clone()));
+    let judged = &*without_probes(history);
+    let workload = match input.workload() {
+        RunWorkload::BuiltIn(workload) => check(workload, &Input { history: judged, ..*input }),
+        RunWorkload::Custom(judgement) => Arc::new(judgement.clone()),
+    };
     let unreachable = Unreachable::find(history, nodes, input.targets.excuse_outages);
     let availability =
         availability::check_excusing(history, input.availability, unreachable.excused());
     // Normally, each kind of operation must succeed at least once. That rule is off if the run has a liveness check.
-    let liveness = Liveness::check(history);
-    let must_succeed = |f: &str| liveness.is_none() && input.workload.must_succeed(f);
+    let liveness = Liveness::check(judged);
+    let must_succeed = |f: &str| liveness.is_none() && input.workload().must_succeed(f);
     let stats = stats::check(history, must_succeed).with_unreachable(unreachable);
     let workload = CombinedResults::add(workload, Reconfigurations::check(history));
     let workload = CombinedResults::add(workload, liveness);
@@ -226,6 +237,22 @@ fn check_with(check: impl FnOnce() -> Arc<dyn WorkloadResults>, input: &Input) -
 }
 
 impl Results {
+    /// Adds the checks that ask whether the run has shown anything. They would only distract from another failure.
+    fn requiring_evidence(mut self, input: &Input) -> Results {
+        if self.verdict != Verdict::Invalid {
+            self.add(Serving::check(input.history, input.nodes));
+        }
+        if self.verdict == Verdict::Valid {
+            self.add(Untested::check(input, &self.stats));
+        }
+        self
+    }
+
+    fn add(&mut self, check: Option<impl Check>) {
+        self.workload = SharedResults(CombinedResults::add(self.workload.0.clone(), check));
+        self.verdict = self.worst_verdict();
+    }
+
     fn worst_verdict(&self) -> Verdict {
         let checks = [self.stats.verdict, self.availability.verdict, self.workload.verdict()];
         Verdict::merge(checks.into_iter().chain(self.targets.iter().map(Target::verdict)))
@@ -240,7 +267,8 @@ impl Results {
         history: &History,
         mut journal: impl BufRead + Seek,
     ) -> io::Result<Explanation> {
-        let mut explanation = self.workload.explain(nodes, history, &mut journal)?;
+        let mut explanation =
+            self.workload.explain(nodes, &without_probes(history), &mut journal)?;
         explanation.outages = outages(history);
         mention_clocks(&mut explanation, history);
         let missed = |name| {

@@ -72,6 +72,23 @@ pub trait Session {
         None
     }
 
+    /// One request of each kind, for the serving check. They are sent to one node, one after another. `number` grows
+    /// by at least one for each request that is sent. A kind may be omitted if the final phase has already tested it.
+    fn probe_of_each_kind(&self, history: &History, number: usize) -> Vec<Request> {
+        let mut probes: Vec<Request> = vec![];
+        while let Some(probe) = self.probe(history, number, probes.len())
+            && probes.iter().all(|earlier| earlier.f != probe.f)
+        {
+            probes.push(probe);
+        }
+        probes
+    }
+
+    /// Whether an operation that ended with `completion` did what its client asked for.
+    fn is_success(&self, completion: &Event) -> bool {
+        completion.failure.is_none()
+    }
+
     /// A read-only request for data that was written in `history`. `None` if the workload has no such request.
     fn read_probe(&self, _history: &History) -> Option<Request> {
         None

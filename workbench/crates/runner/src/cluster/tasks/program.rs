@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use common::{Handler, serve_polling};
+use common::{Handler, Message, Output, serve_polling};
 use world::record::description::Describe;
 
 use super::inbox::{self, Inbox};
@@ -120,6 +120,24 @@ impl Program {
             start(Box::new(outbox), seed)
         });
         Program { start, ..self.clone() }
+    }
+
+    /// A copy whose nodes get their messages through `filter`. The filter returns the message to deliver, if any, and
+    /// can answer in the node's place. Tests use this to sabotage a correct server.
+    #[doc(hidden)]
+    pub fn filtered(
+        &self,
+        filter: impl Fn(Message, &dyn Fn(Output)) -> Option<Message> + Send + Sync + 'static,
+    ) -> Program {
+        let (start, filter) = (self.start.clone(), Arc::new(filter));
+        let start = Arc::new(move |outbox: Outbox, seed| {
+            let (outbox, filter) = (Arc::new(outbox), filter.clone());
+            let shared = outbox.clone();
+            let (deliver, node) = start(Box::new(move |output| shared(output)), seed);
+            let deliver = move |message| filter(message, &*outbox).map_or(Ok(()), &deliver);
+            (Box::new(deliver) as inbox::Deliver, node)
+        });
+        Program { start, server: None, ..self.clone() }
     }
 
     /// Whether any node of this server type has used the given system feature in any simulation.

@@ -40,6 +40,7 @@ mod partitions;
 mod phases;
 mod reconfigurations;
 mod restart_notes;
+mod serving;
 mod steady_state;
 
 use std::collections::BTreeSet;

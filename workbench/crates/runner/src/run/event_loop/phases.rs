@@ -10,10 +10,12 @@ use world::names::NodeNames;
 use world::network::Envelope;
 use world::network::faults::MessagePlace;
 use world::plan::Plan;
+use world::plan::nemesis::NemesisAction;
 use world::record::bytes;
 use world::record::hottest_key::HottestKey;
 use world::record::journal::Fate;
 use world::record::recording::Recording;
+use world::record::serving::MustServe;
 use world::record::steady_state::Measurement;
 use world::text::counted;
 use world::time::Time;
@@ -92,6 +94,19 @@ impl EventLoop<'_> {
         self.begin_reconfigurations();
         self.may_plan = true;
         self.plan_operation();
+    }
+
+    /// Heals the network, and restarts or resumes all nodes. If the nodes must then serve, message loss ends too,
+    /// because it could make a client give up on a correct node.
+    pub fn begin_recovery(&mut self, time: Time) {
+        if self.plan.has_partitions() {
+            self.act(time, NemesisAction::Stop);
+        }
+        self.end_outages(time);
+        if self.plan.must_serve != MustServe::None {
+            self.network.end_loss();
+        }
+        self.begin_phase(Phase::Recovery);
     }
 
     pub fn plan(&self) -> &Plan {

@@ -49,6 +49,19 @@ impl Downtime {
         Some(Downtime { from: longest[0], until: longest[1], window })
     }
 
+    /// Says why the measurement proves nothing, if most of it was a gap that had not ended. The cluster may have stopped
+    /// for good, although the gap is still within the limit.
+    pub(super) fn why_undecided(&self) -> Option<String> {
+        let measured = self.window.until.since(self.window.failed) / 2;
+        let is_open = self.until == self.window.until && self.until.since(self.from) > measured / 2;
+        is_open.then(|| {
+            format!(
+                "--max-downtime, because the last {} ms had no success: raise --liveness",
+                self.millis()
+            )
+        })
+    }
+
     fn millis(&self) -> u64 {
         self.until.since(self.from).as_millis() as u64
     }

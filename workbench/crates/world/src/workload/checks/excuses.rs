@@ -9,31 +9,28 @@ use std::time::Duration;
 
 use crate::compact::CollectCompact;
 use crate::error_code::ErrorCode;
+use crate::record::absences::{Absence, absences};
 use crate::record::history::{Event, Failure, History, Kind};
-use crate::record::outages::outages;
 use crate::time::Time;
 use crate::workload::Input;
-use crate::workload::custom::definite_errors;
 
 /// How long a correct cluster may need to recover from a fault, or to elect its first leader.
 const RECOVERY: Duration = Duration::from_secs(5);
 
 /// The names of the operations that had at least one unexcused failure.
 pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
-    let Input { workload, nodes, history, traffic, .. } = input;
-    let is_custom = history.judgement().is_some();
-    let correct =
-        if is_custom { definite_errors(history) } else { workload.correct_errors(history) };
-    let (outages, partitions) = (outages(history), partitions(history));
+    let (Input { nodes, history, traffic, .. }, workload) = (input, input.workload());
+    let correct = workload.correct_errors(history);
+    let (absences, partitions) = (absences(history), partitions(history));
     // If the servers never send each other messages, a fault at one node can't make another node fail.
     let depends_on_others = traffic.servers.sent > 0;
     let is_disturbed = |node: &str, from: Time, to: Time| {
-        let mut overlapping = outages.iter().filter(|outage| outage.meets(from, to));
-        if !depends_on_others {
-            return overlapping.any(|outage| outage.node == node);
-        }
-        overlapping.next().is_some()
-            || partitions.iter().any(|(start, end)| *start <= to && *end >= from)
+        let disturbs = |absence: &Absence| match absence.node() == node {
+            true => absence.stops_node(from, to),
+            false => depends_on_others && absence.disturbs_peers(from, to),
+        };
+        let is_partitioned = partitions.iter().any(|(start, end)| *start <= to && *end >= from);
+        absences.iter().any(disturbs) || (depends_on_others && is_partitioned)
     };
     let mut first_success = vec![usize::MAX; nodes.count()];
     for (operation, _, completed) in history.pairs() {
@@ -46,9 +43,7 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
     // also accept an "unavailable" reply as a sign that there is no leader yet.
     let may_have_no_leader = |failure: &Failure, from: Time| {
         let is_waiting = failure.code() == Some(ErrorCode::TemporarilyUnavailable);
-        (is_custom || workload.may_elect_leader())
-            && from < Time::ZERO
-            && (depends_on_others || is_waiting)
+        workload.may_elect_leader() && from < Time::ZERO && (depends_on_others || is_waiting)
     };
     let failed = history.pairs().filter_map(|(operation, invoked, completed)| {
         let Event { index, time, failure, .. } = completed?;
@@ -67,13 +62,10 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
 }
 
 /// Whether a failure can mean that the server was unable to answer at that moment.
-fn is_unavailability(failure: &Failure) -> bool {
-    use ErrorCode::{KeyDoesNotExist, MalformedRequest, NotSupported, PreconditionFailed};
-    let is_answer = matches!(
-        failure.code(),
-        Some(NotSupported | MalformedRequest | KeyDoesNotExist | PreconditionFailed)
-    );
-    !is_answer && !matches!(failure, Failure::Malformed { .. })
+pub(super) fn is_unavailability(failure: &Failure) -> bool {
+    let is_answer =
+        matches!(failure.code(), Some(ErrorCode::KeyDoesNotExist | ErrorCode::PreconditionFailed));
+    !is_answer && !failure.is_permanent()
 }
 
 fn partitions(history: &History) -> Vec<(Time, Time)> {

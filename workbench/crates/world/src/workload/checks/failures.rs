@@ -10,6 +10,7 @@ use crate::checker::unreachable::failed_operations;
 use crate::endpoint::Endpoint;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
+use crate::record::absences::absences;
 use crate::record::history::History;
 use crate::record::message::read_messages;
 use crate::record::outages::{Outage, outages};
@@ -78,11 +79,18 @@ pub fn explain(
     })?;
 
     // If `node` sent no messages, it wasn't waiting for a reply, so the outages of other nodes don't matter.
-    let mut outages = outages(history);
-    outages.retain(|outage| match outage.node == node {
-        true => outage.meets(invoked, failed),
-        false => outage.meets(failed, failed) && !sent.is_empty(),
+    let mut absences = absences(history);
+    absences.retain(|absence| match absence.node() == node {
+        true => absence.stops_node(invoked, failed),
+        false => absence.disturbs_peers(failed, failed) && !sent.is_empty(),
     });
+    // Describe them in their stored form, which doesn't mistake a destruction for the restart of a killed node.
+    let is_relevant = |outage: &Outage| {
+        absences
+            .iter()
+            .any(|absence| absence.node() == outage.node && absence.start() == outage.from)
+    };
+    let outages = outages(history).into_iter().filter(is_relevant).collect();
     let request = format!("{} {}", first.invoked.f, first.invoked.value);
     Ok(Some(FailedRequest {
         node: node.to_owned(),

@@ -15,6 +15,9 @@ mod hot_key;
 pub mod liveness;
 mod one_node;
 pub mod reconfiguration;
+pub mod run_workload;
+pub mod serving;
+pub mod untested;
 pub mod write_free_reads;
 
 use std::fmt;
@@ -28,8 +31,7 @@ use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::History;
 
-/// Disk checks report this text if all disks are empty. Empty disks prove nothing, because a node that runs as a
-/// real process may write its files somewhere that the workbench doesn't measure.
+/// Disk checks report this text if all disks are empty. `untested` then makes the verdict unknown.
 const EMPTY_DISKS: &str = "not checked, because the nodes' disks are empty";
 
 /// Builds the `results.edn` entry for a check that compares a number with a limit.
@@ -78,6 +80,8 @@ pub enum Priority {
     RootCause,
     /// Makes the run invalid, and is reported first unless the workload found a violation.
     AfterSafety,
+    /// Makes the verdict unknown, and is reported last.
+    Undecided,
     /// Doesn't change the verdict. The problem is explained only if the run has no other problem to explain.
     Warning,
 }
@@ -107,7 +111,7 @@ impl CombinedResults {
         match self.check.priority() {
             Priority::RootCause => true,
             Priority::AfterSafety => self.workload.verdict() != Verdict::Invalid,
-            Priority::Warning => false,
+            Priority::Undecided | Priority::Warning => false,
         }
     }
 }
@@ -120,8 +124,12 @@ fn merged<T>(mut list: Vec<T>, items: impl IntoIterator<Item = T>, at_front: boo
 
 impl WorkloadResults for CombinedResults {
     fn verdict(&self) -> Verdict {
-        let is_valid = self.check.priority() == Priority::Warning || self.check.problem().is_none();
-        Verdict::merge([self.workload.verdict(), Verdict::from_bool(is_valid)])
+        let own = match self.check.problem().map(|_| self.check.priority()) {
+            Some(Priority::RootCause | Priority::AfterSafety) => Verdict::Invalid,
+            Some(Priority::Undecided) => Verdict::Unknown,
+            Some(Priority::Warning) | None => Verdict::Valid,
+        };
+        Verdict::merge([self.workload.verdict(), own])
     }
 
     fn findings(&self) -> Vec<Finding> {

@@ -7,7 +7,7 @@ use rand::rngs::StdRng;
 use serde_json::{Value as Json, json};
 
 use crate::json::fields::Fields;
-use crate::record::history::{Failure, Kind, Value};
+use crate::record::history::{Failure, History, Kind, Value};
 use crate::time::Time;
 use crate::workload::client::{fields, read_as};
 use crate::workload::session::{FinalRead, without_value};
@@ -67,6 +67,10 @@ impl Session for Counter {
             Some(delta) if delta.abs() > 1 => vec![json!(delta.signum())],
             _ => vec![],
         }
+    }
+
+    fn probe_of_each_kind(&self, _history: &History, _number: usize) -> Vec<Request> {
+        vec![add(1)]
     }
 
     fn client(&self) -> Box<dyn Client> {

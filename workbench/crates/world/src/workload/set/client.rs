@@ -9,7 +9,7 @@ use serde_json::value::RawValue;
 use serde_json::{Value as Json, json};
 
 use crate::json::fields::Fields;
-use crate::record::history::{Failure, Kind, Value};
+use crate::record::history::{Failure, History, Kind, Value};
 use crate::record::value_set::ValueSet;
 use crate::time::Time;
 use crate::workload::client::{fields, read_as, unreadable};
@@ -96,6 +96,11 @@ impl Session for ValueSession {
                  You can omit `value`"
             )),
         }
+    }
+
+    /// The value is a placeholder, which the client's `prepare` replaces.
+    fn probe_of_each_kind(&self, _history: &History, _number: usize) -> Vec<Request> {
+        vec![Request { f: self.workload.values.f, value: Some(json!(0)) }]
     }
 
     fn client(&self) -> Box<dyn Client> {

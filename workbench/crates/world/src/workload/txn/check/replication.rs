@@ -8,10 +8,10 @@ use super::anomaly::Anomaly;
 use super::evidence::Evidence;
 use super::transaction::{Access, MicroOperation, StepId, Transaction, Transactions};
 use crate::compact::CollectCompact;
+use crate::record::absences::{Absence, absences};
 use crate::record::clocks::CLOCK;
 use crate::record::history::{History, Kind, Process};
 use crate::record::holds::held_links;
-use crate::record::outages::outages;
 use crate::time::Time;
 use crate::workload::txn::objects::Objects;
 
@@ -142,7 +142,7 @@ fn reads(history: &History, transactions: &Transactions, max_staleness: Duration
     // For each key, the first acknowledged write at each node.
     let mut written: Vec<BTreeMap<usize, (Time, usize)>> =
         vec![BTreeMap::new(); transactions.known.keys.len()];
-    let outages = outages(history);
+    let absences = absences(history);
     let holds = held_links(history);
     let (mut is_partitioned, mut is_whole, mut healed) = (false, true, Time::ZERO);
     let mut reads = Reads { missing: vec![], settled: BTreeMap::new() };
@@ -150,8 +150,12 @@ fn reads(history: &History, transactions: &Transactions, max_staleness: Duration
         if event.process == Process::Nemesis && event.f != CLOCK {
             is_partitioned =
                 event.f == "start-partition" || (is_partitioned && event.f != "stop-partition");
-            let is_any_out = outages.iter().any(|outage| {
-                outage.meets(event.time, event.time) && outage.until != Some(event.time)
+            let is_any_out = absences.iter().any(|absence| match absence {
+                Absence::Outage(outage) => {
+                    outage.meets(event.time, event.time) && outage.until != Some(event.time)
+                }
+                // The remaining members must replicate without a destroyed node.
+                Absence::Destruction { .. } => false,
             });
             let releases = holds.iter().filter(|hold| hold.at <= event.time).map(|hold| hold.until);
             (is_whole, healed) =

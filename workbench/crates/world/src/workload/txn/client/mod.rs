@@ -107,6 +107,14 @@ impl Session for TransactionSession {
         matches!(self.objects, Objects::Lists).then(|| probe(main_phase, number))
     }
 
+    /// On registers, the probe only reads, because a write could repeat a value that a scenario has written.
+    fn probe_of_each_kind(&self, history: &History, _number: usize) -> Vec<Request> {
+        vec![match self.objects {
+            Objects::Lists => probe(history, 0),
+            Objects::Registers => read_probe(history),
+        }]
+    }
+
     fn read_probe(&self, history: &History) -> Option<Request> {
         matches!(self.objects, Objects::Lists).then(|| read_probe(history))
     }

@@ -1,0 +1,174 @@
+//! Sabotages the correct server of every challenge in generic ways, and requires that the challenge notices.
+//!
+//! A saboteur sits between the clients and a correct node. It knows nothing about the workload, so a new challenge is
+//! tested without any change here.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use book_runs::servers::{STAGES, named};
+use common::{Message, Mutex, Output};
+use runner::cluster::tasks::Program;
+use serde_json::{Value, json};
+use tokio::time::Instant;
+use workbench::Stage;
+use workbench::challenge::read_challenges;
+use workbench::options::Options;
+use workbench::sweep::judge_seed;
+
+/// What a saboteur does with a client's request. The node never sees it.
+#[derive(Debug, Clone, Copy)]
+enum Act {
+    Reject {
+        code: u32,
+    },
+    Hang,
+    /// Replies with the type that acknowledges another kind of request.
+    ReplyWithAnotherType,
+}
+
+const ACTS: [Act; 4] =
+    [Act::Reject { code: 11 }, Act::Hang, Act::ReplyWithAnotherType, Act::Reject { code: 22 }];
+
+#[derive(Debug, Clone)]
+struct Saboteur {
+    act: Act,
+    /// The time from which it acts.
+    from: Duration,
+    /// The only kind of request that it affects.
+    kind: Option<String>,
+    /// The only node that it affects.
+    node: Option<String>,
+}
+
+/// What the filters of one program have seen.
+#[derive(Default)]
+struct Seen {
+    start: Option<Instant>,
+    kinds: BTreeSet<String>,
+    has_acted: bool,
+}
+
+/// Puts `saboteur` in front of `server`. Without a saboteur, only observes the clients' requests.
+fn sabotaged(server: &Program, saboteur: Option<Saboteur>) -> (Program, Arc<Mutex<Seen>>) {
+    let seen = Arc::new(Mutex::new(Seen::default()));
+    let shared = seen.clone();
+    let program = server.filtered(move |message, send| {
+        if !message.src.starts_with('c') {
+            return Some(message);
+        }
+        let body: Value = serde_json::from_str(message.body.get()).unwrap();
+        let (kind, mut seen) = (body["type"].as_str().unwrap(), shared.lock());
+        if message.src == "c0" {
+            *seen = Seen { start: Some(Instant::now()), ..Seen::default() };
+        }
+        if ["init", "topology"].contains(&kind) {
+            return Some(message);
+        }
+        seen.kinds.insert(kind.to_owned());
+        let Some(Saboteur { act, .. }) = saboteur.as_ref().filter(|saboteur| {
+            seen.start.is_some_and(|start| start.elapsed() >= saboteur.from)
+                && saboteur.kind.as_ref().is_none_or(|only| only == kind)
+                && saboteur.node.as_ref().is_none_or(|only| *only == message.dest)
+        }) else {
+            return Some(message);
+        };
+        seen.has_acted = true;
+        let other = seen.kinds.iter().find(|other| *other != kind).map_or("other", String::as_str);
+        let mut reply = match act {
+            Act::Reject { code } => json!({"type": "error", "code": code, "text": "sabotaged"}),
+            Act::Hang => return None,
+            Act::ReplyWithAnotherType => json!({"type": format!("{other}_ok")}),
+        };
+        reply["in_reply_to"] = body["msg_id"].clone();
+        send(Output::Message(Message::new(&message.dest, &message.src, &reply).unwrap()));
+        None
+    });
+    (program, seen)
+}
+
+/// Every challenge's name, flags and correct server. A challenge without a stage gets the last stage of its workload.
+fn challenges() -> Vec<(String, String, Program)> {
+    book_runs::workloads::define_all();
+    let flags = |name: &str| Stage::named(name).flags;
+    let workload = |name: &str| flags(name).parse::<Options>().unwrap().workload().name();
+    let all = read_challenges(Path::new(env!("CARGO_WORKSPACE_DIR"))).unwrap();
+    let with_server = |name: String| {
+        let mut stages = STAGES.iter().map(|(stage, _)| *stage);
+        let stage = stages.clone().find(|stage| *stage == name);
+        let stage = stage.or_else(|| stages.rfind(|stage| workload(stage) == workload(&name)))?;
+        Some((name.clone(), flags(&name), named(stage)))
+    };
+    let is_ours = |name: &String| {
+        let root = Path::new(env!("CARGO_WORKSPACE_DIR"));
+        STAGES.iter().any(|(stage, _)| stage == name) || !root.join(name).exists()
+    };
+    all.into_iter()
+        .map(|challenge| challenge.name)
+        .filter(is_ours)
+        .filter_map(with_server)
+        .collect()
+}
+
+/// The saboteurs for a run with these flags, whose clients send these kinds of request.
+fn saboteurs(flags: &str, options: &Options, kinds: &BTreeSet<String>) -> Vec<Saboteur> {
+    let kinds = kinds.iter().filter(|_| kinds.len() > 1).cloned().map(|kind| (Some(kind), None));
+    // Where only a leader has to serve, one node may reject all clients.
+    let may_have_leader = flags.contains("--liveness") || flags.contains("--must-serve cluster");
+    let node = options.nodes.iter().last().filter(|_| !may_have_leader).map(str::to_owned);
+    let victims =
+        [(None, None)].into_iter().chain(kinds).chain(node.map(|node| (None, Some(node))));
+    let mut all = vec![];
+    for (kind, node) in victims {
+        for from in [options.time_limit / 2, Duration::ZERO] {
+            all.extend(ACTS.map(|act| Saboteur {
+                act,
+                from,
+                kind: kind.clone(),
+                node: node.clone(),
+            }));
+        }
+    }
+    all
+}
+
+/// Describes each sabotaged run that is valid. Tries every `step`th saboteur of each challenge.
+fn unnoticed(seed: u64, step: usize, adjust: impl Fn(&mut Options)) -> String {
+    let mut unnoticed = String::new();
+    for (index, (name, flags, server)) in challenges().into_iter().enumerate() {
+        let mut options: Options = flags.parse().unwrap();
+        adjust(&mut options);
+        let (observed, seen) = sabotaged(&server, None);
+        let outcome = judge_seed(&observed, &options, seed);
+        assert!(outcome.is_valid(), "{name} fails without a saboteur: {}", outcome.reason());
+        let kinds = seen.lock().kinds.clone();
+        let all = saboteurs(&flags, &options, &kinds);
+        for saboteur in all.into_iter().skip(index % step).step_by(step) {
+            let (program, seen) = sabotaged(&server, Some(saboteur.clone()));
+            if judge_seed(&program, &options, seed).is_valid() && seen.lock().has_acted {
+                unnoticed += &format!("{name}, seed {seed}: {saboteur:?}\n");
+            }
+        }
+    }
+    unnoticed
+}
+
+/// Tries a third of the saboteurs, in shorter runs. `make soak` tries them all.
+#[test]
+fn no_sabotaged_stage_passes_its_challenge() {
+    let shorten = |options: &mut Options| {
+        options.time_limit = options.time_limit.min(Duration::from_secs(4));
+        options.rate = options.rate.min(100.0);
+        // These limits assume a whole run.
+        options.targets.max_msgs_per_op = None;
+    };
+    assert_eq!(unnoticed(1, 3, shorten), "");
+}
+
+#[test]
+#[ignore = "takes minutes: for whoever changes a check or a challenge"]
+fn no_saboteur_passes_a_whole_challenge() {
+    assert_eq!((1..=3).map(|seed| unnoticed(seed, 1, |_| ())).collect::<String>(), "");
+}

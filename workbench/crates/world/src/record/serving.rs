@@ -1,0 +1,77 @@
+//! Records the *serving check* (`--must-serve`), which requires the nodes to serve clients once the faults have ended.
+//!
+//! The history holds the record only if the run had something to prove: it sent probes, or a final request failed.
+
+use std::borrow::Cow;
+
+use clap::ValueEnum;
+use serde::{Deserialize, Serialize};
+
+use crate::record::history::History;
+use crate::record::steady_state::Measurement;
+use crate::time::Time;
+
+/// Who must serve clients once the faults have ended.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum MustServe {
+    /// Every node must complete each kind of operation.
+    EveryNode,
+    /// Some node must complete each kind of operation, for example a leader or the owner of a shard.
+    Cluster,
+    /// Nothing is required.
+    #[default]
+    None,
+}
+
+/// What a run required after its faults, and what its probes found.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub struct ServingRecord {
+    /// Who had to serve.
+    pub must_serve: MustServe,
+    /// When the faults ended.
+    pub from: Time,
+    /// The probes, if any were sent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub probes: Option<ServingProbes>,
+}
+
+/// The outcome of the requests that tested whether the nodes serve.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub struct ServingProbes {
+    /// The index of the first probe in [`History::operations`].
+    pub first: usize,
+    /// The kinds of operation that didn't succeed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing: Vec<String>,
+    /// The nodes that were asked for the `missing` operations.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub nodes: Vec<String>,
+}
+
+impl ServingRecord {
+    /// Creates a record.
+    pub fn new(must_serve: MustServe, from: Time, probes: Option<ServingProbes>) -> ServingRecord {
+        ServingRecord { must_serve, from, probes }
+    }
+}
+
+impl Measurement for ServingRecord {
+    const NAME: &'static str = "serving-check";
+}
+
+/// The index in [`History::operations`] of the serving check's first probe. All later operations are probes too.
+pub fn first_probe(history: &History) -> Option<usize> {
+    Some(ServingRecord::find(history)?.1.probes?.first)
+}
+
+/// The history that the workload's checker judges. It ends before the probes, because checkers expect the final
+/// requests to come last.
+pub fn without_probes(history: &History) -> Cow<'_, History> {
+    first_probe(history).map_or(Cow::Borrowed(history), |first| Cow::Owned(history.before(first)))
+}

@@ -1,0 +1,230 @@
+//! The serving check (`--must-serve`): once the faults have ended, the nodes must serve clients again.
+//!
+//! Safety checks accept a cluster that stops halfway, because it never returns anything wrong. This check asks for two
+//! kinds of evidence that the cluster still works:
+//!
+//! - *Final requests.* A client retries or reports a final request that fails. So if a node's last final request has
+//!   failed, a client has given up, and the workload's checker never saw that node's final state.
+//! - *Probes.* If an operation failed or a node was out, the event loop then retries each kind of operation until it
+//!   succeeds, and records which kinds never did.
+//!
+//! With `--must-serve cluster`, a design may accept requests only at its leader. So clients may give up if exactly one
+//! node has completed its final requests. If two nodes have, one of them is no leader, and the others have no excuse.
+
+use std::collections::BTreeMap;
+use std::io::{self, BufRead};
+
+use serde::Serialize;
+
+use super::frequencies::{MAX_OUTCOME_CHARS, failure_in_words, most_frequent};
+use super::{Check, Priority};
+use crate::checker::Finding;
+use crate::edn::Edn;
+use crate::json::value::JsonValue;
+use crate::names::NodeNames;
+use crate::record::history::{Event, History};
+use crate::record::partitions::PartitionRecord;
+use crate::record::serving::{MustServe, ServingProbes, ServingRecord};
+use crate::record::steady_state::Measurement;
+use crate::text::{counted, cut, joined, listed};
+use crate::time::Time;
+use crate::workload::custom::in_words;
+use crate::workload::explanation::{
+    Explanation, Focus, FocusMessages, Paragraph, Reason, not_shown,
+};
+
+const MAX_SHOWN: usize = 3;
+
+/// The nodes at which a client gave up in the final phase, although `must_serve` doesn't allow that.
+pub(super) fn abandoned_nodes(history: &History, must_serve: MustServe) -> Vec<usize> {
+    let mut last_finals: BTreeMap<usize, &Event> = BTreeMap::new();
+    for (operation, _, completed) in history.pairs().filter(|(_, invoked, _)| invoked.is_final) {
+        let Some(completed) = completed else { continue };
+        let last = last_finals.entry(operation.node).or_insert(completed);
+        if last.index < completed.index {
+            *last = completed;
+        }
+    }
+    let failed = last_finals.iter().filter(|(_, last)| last.failure.is_some());
+    let abandoned: Vec<usize> = failed.map(|(node, _)| *node).collect();
+    let is_allowed = match must_serve {
+        MustServe::EveryNode => false,
+        MustServe::Cluster => last_finals.len() - abandoned.len() == 1,
+        MustServe::None => true,
+    };
+    if is_allowed { vec![] } else { abandoned }
+}
+
+#[derive(Debug)]
+pub struct Serving {
+    must_serve: MustServe,
+    failure: Option<NotServing>,
+}
+
+impl Serving {
+    /// Evaluates the probes and the final requests. Returns `None` if the run had nothing to prove.
+    pub fn check(history: &History, nodes: &NodeNames) -> Option<Serving> {
+        let (_, ServingRecord { must_serve, from, probes }) = ServingRecord::find(history)?;
+        let failure = match probes.filter(|probes| !probes.missing.is_empty()) {
+            Some(probes) => Some(NotServing::of_probes(history, nodes, from, probes)),
+            None => NotServing::of_final_requests(history, nodes, from, must_serve),
+        };
+        Some(Serving { must_serve, failure })
+    }
+
+    fn summary(&self) -> String {
+        match (&self.failure, self.must_serve) {
+            (Some(failure), _) => failure.summary(),
+            (None, MustServe::EveryNode) => "every node served clients".to_owned(),
+            (None, MustServe::Cluster | MustServe::None) => "the cluster served clients".to_owned(),
+        }
+    }
+}
+
+impl Check for Serving {
+    fn priority(&self) -> Priority {
+        Priority::AfterSafety
+    }
+
+    fn problem(&self) -> Option<(Finding, String)> {
+        let summary = self.failure.as_ref()?.summary();
+        Some((Finding::NOT_SERVING, format!("At the end of the run, {summary}")))
+    }
+
+    fn row(&self) -> (&'static str, String) {
+        ("At the end", self.summary())
+    }
+
+    fn edn_entry(&self) -> Option<(&'static str, Edn)> {
+        Some(("serving", Edn::map([("valid?", Edn::Bool(self.failure.is_none()))])))
+    }
+
+    fn explain(&self, _: &NodeNames, _: &History, _: &mut dyn BufRead) -> io::Result<Explanation> {
+        Ok(Explanation::new(self.failure.clone(), []))
+    }
+}
+
+/// Nodes that didn't serve clients in a healthy cluster.
+#[derive(Debug, Clone, Serialize)]
+#[serde(rename_all = "kebab-case")]
+struct NotServing {
+    /// When the faults ended.
+    from: Time,
+    /// The kinds of operation whose probes didn't succeed. Empty if final requests failed instead.
+    missing: Vec<String>,
+    nodes: Vec<Attempts>,
+}
+
+/// The unsuccessful requests to one node.
+#[derive(Debug, Clone, Serialize)]
+#[serde(rename_all = "kebab-case")]
+struct Attempts {
+    node: String,
+    /// How often each outcome occurred.
+    outcomes: BTreeMap<String, u64>,
+    first: Time,
+    last: Time,
+    last_request: String,
+}
+
+impl NotServing {
+    fn of_probes(
+        history: &History,
+        names: &NodeNames,
+        from: Time,
+        ServingProbes { first, missing, nodes }: ServingProbes,
+    ) -> NotServing {
+        let attempts = |name: &String| {
+            let probes = history.pairs().skip(first).filter(|(operation, invoked, _)| {
+                names[operation.node] == **name && missing.iter().any(|f| f == invoked.f)
+            });
+            Attempts::new(
+                name,
+                probes.map(|(_, invoked, completed)| (invoked, completed)).collect(),
+            )
+        };
+        let nodes = nodes.iter().filter_map(attempts).collect();
+        NotServing { from, missing, nodes }
+    }
+
+    fn of_final_requests(
+        history: &History,
+        names: &NodeNames,
+        from: Time,
+        must_serve: MustServe,
+    ) -> Option<NotServing> {
+        let attempts = |node: usize| {
+            let failed = history.pairs().filter(|(operation, invoked, completed)| {
+                operation.node == node && invoked.is_final && failure_in_words(*completed).is_some()
+            });
+            let failed = failed.map(|(_, invoked, completed)| (invoked, completed));
+            Attempts::new(&names[node], failed.collect())
+        };
+        let nodes: Vec<_> =
+            abandoned_nodes(history, must_serve).into_iter().filter_map(attempts).collect();
+        (!nodes.is_empty()).then_some(NotServing { from, missing: vec![], nodes })
+    }
+
+    /// Summarises the failure: `n0, n1 completed no broadcast or read`.
+    fn summary(&self) -> String {
+        let nodes = listed(self.nodes.iter().map(|attempts| &attempts.node));
+        match self.missing.is_empty() {
+            true => format!("the final requests to {nodes} failed"),
+            false => format!("{nodes} completed no {}", joined(self.missing.iter(), "or")),
+        }
+    }
+}
+
+impl Attempts {
+    /// Summarises `requests`, each an invocation with its completion. Returns `None` if there are none.
+    fn new(node: &str, requests: Vec<(&Event, Option<&Event>)>) -> Option<Attempts> {
+        let ((first, _), (last, _)) = (requests.first()?, requests.last()?);
+        let mut outcomes = BTreeMap::new();
+        for (_, completed) in &requests {
+            let refusal = || completed.map(|event| in_words(&event.value)).unwrap_or_default();
+            *outcomes.entry(failure_in_words(*completed).unwrap_or_else(refusal)).or_default() += 1;
+        }
+        let last_request = format!("{} {}", last.f, in_words(&last.value));
+        Some(Attempts {
+            node: node.to_owned(),
+            outcomes,
+            first: first.time,
+            last: last.time,
+            last_request: cut(last_request.trim_end(), MAX_OUTCOME_CHARS),
+        })
+    }
+}
+
+impl Reason for NotServing {
+    fn noun(&self) -> &'static str {
+        "liveness violation"
+    }
+
+    fn to_json(&self) -> JsonValue {
+        JsonValue::of(self)
+    }
+
+    fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
+        let NotServing { from, missing, nodes } = self;
+        let start = nodes.iter().map(|attempts| attempts.first).min().unwrap_or(*from);
+        let mut paragraph = Paragraph::new(format!("Why {}", self.summary()), start);
+        paragraph.line(format!("from {from} on, the cluster's nodes were running and connected"));
+        for Attempts { node, outcomes, last, last_request, .. } in nodes.iter().take(MAX_SHOWN) {
+            let noun = if missing.is_empty() { "failed final request" } else { "request" };
+            let requests = counted(outcomes.values().sum::<u64>(), noun);
+            let outcomes = most_frequent(outcomes, MAX_OUTCOME_CHARS);
+            paragraph.line(format!("{requests} to {node}: {outcomes}"));
+            paragraph.line(format!("the client gave up after {last_request}, sent at {last}"));
+        }
+        paragraph.lines.extend(not_shown(nodes.len().saturating_sub(MAX_SHOWN), "more node"));
+        paragraph
+    }
+
+    fn focus(&self) -> Focus {
+        let ends = self.nodes.iter().take(MAX_SHOWN).flat_map(|attempts| {
+            [attempts.first, attempts.last].map(|time| (attempts.node.clone(), time))
+        });
+        let words = "the first and last requests that failed at the end".to_owned();
+        Focus { words, messages: FocusMessages::AskedAt(ends.collect()) }
+    }
+}

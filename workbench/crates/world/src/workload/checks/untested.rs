@@ -1,0 +1,115 @@
+//! Reports what a run has not tested. A check that had nothing to judge has not passed.
+//!
+//! If a flag asked for the check, the verdict is unknown. Otherwise the verdict stays Maelstrom's, with a warning.
+
+use std::collections::BTreeMap;
+use std::io::{self, BufRead};
+
+use super::downtime::Downtime;
+use super::excuses::is_unavailability;
+use super::serving::abandoned_nodes;
+use super::{Check, Priority};
+use crate::checker::unreachable::failed_operations;
+use crate::checker::{Finding, StatsResults, targets};
+use crate::names::NodeNames;
+use crate::record::history::{History, Kind};
+use crate::record::hottest_key::HottestKey;
+use crate::record::liveness::liveness_start;
+use crate::record::serving::{MustServe, ServingRecord};
+use crate::record::steady_state::{DiskSizes, DiskWrites, Measurement};
+use crate::text::listed;
+use crate::workload::{Explanation, Input};
+
+/// This many failures of one kind of operation at the end of a run suggest that the cluster has stopped.
+const MIN_TRAILING_FAILURES: usize = 5;
+
+#[derive(Debug)]
+pub struct Untested {
+    /// Completes "Not tested: …".
+    what: String,
+    is_required: bool,
+}
+
+impl Untested {
+    /// The most important gap in the evidence of a run that no check has rejected.
+    pub fn check(input: &Input, stats: &StatsResults) -> Option<Untested> {
+        let history = input.history;
+        let is_final_state_required = input.workload().requires_final_reads(input);
+        let required = disks(history)
+            .or_else(|| Downtime::check(history)?.why_undecided())
+            .or_else(|| final_state(input).filter(|_| is_final_state_required));
+        let is_required = required.is_some();
+        let what = required
+            .or_else(|| final_state(input))
+            .or_else(|| recovery(input, stats))
+            .or_else(|| hot_key(history))?;
+        Some(Untested { what, is_required })
+    }
+}
+
+/// Empty disks prove nothing, because a real process may write its files where the workbench doesn't measure them.
+fn disks(history: &History) -> Option<String> {
+    let has_no_size = DiskSizes::find(history)
+        .is_some_and(|(_, sizes)| sizes.disks.values().all(|size| *size == 0));
+    let has_no_writes = DiskWrites::find(history).is_some_and(|(_, writes)| !writes.are_disks_used);
+    (has_no_size || has_no_writes).then(|| {
+        "the use of disks, which are empty: save the state in the node's working directory".into()
+    })
+}
+
+fn final_state(input: &Input) -> Option<String> {
+    let must_serve = match input.workload().may_elect_leader() {
+        true => MustServe::Cluster,
+        false => MustServe::EveryNode,
+    };
+    let nodes = abandoned_nodes(input.history, must_serve);
+    let names = listed(nodes.iter().map(|node| &input.nodes[*node]));
+    (!nodes.is_empty()).then(|| format!("the final state of {names}, whose final requests failed"))
+}
+
+/// Describes a run that ends with failures, if no check has tested that the cluster still works.
+fn recovery(Input { history, nodes, .. }: &Input, stats: &StatsResults) -> Option<String> {
+    if stats.total.ok == stats.total.count()
+        || liveness_start(history).is_some()
+        || ServingRecord::find(history).is_some()
+    {
+        return None;
+    }
+    let successes = history.events().iter().filter(|event| event.kind == Kind::Ok);
+    let mut last_successes = BTreeMap::new();
+    last_successes.extend(successes.map(|event| (event.f, event)));
+    let mut trailing: BTreeMap<&str, usize> = BTreeMap::new();
+    for failed in failed_operations(history, nodes) {
+        let f = failed.invoked.f;
+        let is_late = last_successes.get(f).is_some_and(|ok| ok.index < failed.invoked.index);
+        if is_late && !failed.is_unreachable && is_unavailability(failed.failure) {
+            *trailing.entry(f).or_default() += 1;
+        }
+    }
+    let (f, _) = trailing.into_iter().find(|(_, count)| *count >= MIN_TRAILING_FAILURES)?;
+    let since = last_successes[f].time;
+    Some(format!("whether the cluster recovers: no {f} succeeded after {since}. See --must-serve"))
+}
+
+fn hot_key(history: &History) -> Option<String> {
+    (HottestKey::find(history).is_some() && targets::check_hot_key(history).is_none())
+        .then(|| "--max-key-share, because too few operations succeeded".into())
+}
+
+impl Check for Untested {
+    fn priority(&self) -> Priority {
+        if self.is_required { Priority::Undecided } else { Priority::Warning }
+    }
+
+    fn problem(&self) -> Option<(Finding, String)> {
+        Some((Finding::UNTESTED, format!("Not tested: {}", self.what)))
+    }
+
+    fn row(&self) -> (&'static str, String) {
+        ("Not tested", self.what.clone())
+    }
+
+    fn explain(&self, _: &NodeNames, _: &History, _: &mut dyn BufRead) -> io::Result<Explanation> {
+        Ok(Explanation::default())
+    }
+}

@@ -1,0 +1,69 @@
+//! The final phase of a custom workload: each client sends its final requests, and retries those that fail.
+//!
+//! A client that gives up makes the run invalid, so it must not give up on a correct server. Clients may conflict with
+//! each other, for example while they drain one queue. So failures count only while no client gets a response.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use rand::RngExt;
+use rand::rngs::StdRng;
+use world::record::history::{Event, Kind};
+use world::workload::{FinalOperations, Request};
+
+use super::Workload;
+use super::bodies::{decode_response, encode_request};
+
+const MAX_REQUESTS: u32 = 1_000;
+const MAX_ATTEMPTS: u32 = 5;
+
+/// After its nth failure in a row, a client waits for up to n times this long.
+const BACKOFF: Duration = Duration::from_secs(1);
+
+pub struct FinalRequests<W: Workload> {
+    workers: BTreeMap<usize, FinalProgress<W::Response>>,
+}
+
+struct FinalProgress<Response> {
+    last: Option<Response>,
+    responses: u32,
+    /// How many attempts have failed since any client last got a response.
+    failures: u32,
+}
+
+impl<W: Workload> FinalRequests<W> {
+    pub fn new() -> FinalRequests<W> {
+        FinalRequests { workers: BTreeMap::new() }
+    }
+}
+
+impl<W: Workload> FinalOperations for FinalRequests<W> {
+    fn next(
+        &mut self,
+        worker: usize,
+        last: Option<&Event>,
+        rng: &mut StdRng,
+    ) -> Option<(Duration, Request)> {
+        if last.is_some_and(|event| event.kind == Kind::Ok) {
+            self.workers.values_mut().for_each(|progress| progress.failures = 0);
+        }
+        let start = FinalProgress { last: None, responses: 0, failures: 0 };
+        let progress = self.workers.entry(worker).or_insert(start);
+        match last {
+            Some(Event { kind: Kind::Ok, value, .. }) => {
+                progress.last = decode_response(value).ok();
+                progress.responses += 1;
+            }
+            Some(_) => progress.failures += 1,
+            None => {}
+        }
+        if progress.responses == MAX_REQUESTS || progress.failures == MAX_ATTEMPTS {
+            return None;
+        }
+        let request = W::final_request(progress.last.as_ref())?;
+        // Without jitter, requests that have conflicted would conflict again.
+        let millis = (BACKOFF * progress.failures).as_millis() as u64;
+        let backoff = Duration::from_millis(rng.random_range(millis / 2..=millis));
+        Some((backoff, encode_request(&request)))
+    }
+}
