@@ -32,8 +32,13 @@ tree() {
         }'
 }
 
-# test_stage PACKAGE
-test_stage() { cargo_test "$1" --lib --test '*'; }
+# test_stage STAGE: the test harness must not capture the output, or the simulation would not see what the nodes print.
+test_stage() {
+    package=$(make_program --package "$1")
+    export RUST_TEST_NOCAPTURE=1
+    cargo_test "$package" --lib --test '*'
+    unset RUST_TEST_NOCAPTURE
+}
 
 summarise() { summary="$summary  $result  $1\n"; }
 
@@ -58,7 +63,7 @@ group_packages() {
     selected='' libraries='' stages='' others=''
     while read -r package folder; do
         contains "$1" "$package" || continue
-        ! contains "browser-tests benchmark-servers $own_stages" "$package" || continue
+        ! contains "browser-tests benchmark-servers $own_packages" "$package" || continue
         selected="$selected $package"
         if grep -q '^test = false' "$folder/Cargo.toml" && has_unit_tests "$folder"; then
             echo "error: $package has unit tests, but \`test = false\` in $folder/Cargo.toml disables them" >&2
@@ -155,6 +160,7 @@ test_in_browser() {
 tutorial_stages=$(make_program --stage-packages)
 own_stages=$(make_program --own-stages)
 case $1 in changed | all | rest | without-interception)
+    own_packages=$(for stage in $own_stages; do make_program --package "$stage" && echo; done)
     members=$(tree --depth 0)
     all_packages=$(printf '%s\n' "$members" | cut -d ' ' -f 1)
     ;;
@@ -162,7 +168,7 @@ esac
 
 case $1:${2:-} in
 quick:) test_quickly ;;
-quick:*) test_stage "$(make_program --package "$2")" ;;
+quick:*) test_stage "$2" ;;
 changed:*) test_changes "${2:-}" ;;
 all:)
     test_packages "$all_packages"

@@ -17,7 +17,7 @@ use std::process::ExitCode;
 
 use workbench_make::build::{self, Profile};
 use workbench_make::recipe::{self, Builder, Context, LastStep};
-use workbench_make::{Build, Goal, MakeArgs, MakeError, Pgo, Workspace};
+use workbench_make::{Build, Goal, MakeArgs, MakeError, Pgo, Workspace, own_stage};
 
 fn main() -> ExitCode {
     let Err(error) = follow_arguments().and_then(finish) else { return ExitCode::SUCCESS };
@@ -55,6 +55,8 @@ fn follow_arguments() -> Result<LastStep, MakeError> {
                 print_stderr(&note);
             }
             let asked = &typed.invocation(goal)?;
+            let workspace = &prepare_stages(workspace)?;
+            recipe::notes(asked, workspace).iter().for_each(|note| print_stderr(note));
             recipe::follow(&Context {
                 asked,
                 more_flags,
@@ -65,6 +67,13 @@ fn follow_arguments() -> Result<LastStep, MakeError> {
         }
         _ => Err(MakeError::Asked("this program is for the Makefile: type `make`".to_owned())),
     }
+}
+
+/// Lets cargo build the code that is now in each stage's folder. Returns the workspace as it is afterwards.
+fn prepare_stages(workspace: &Workspace) -> Result<Workspace, MakeError> {
+    own_stage::rename_copies(workspace).iter().for_each(|note| print_stderr(note));
+    own_stage::touch_replaced_files(workspace);
+    Workspace::read(workspace.root())
 }
 
 fn finish(step: LastStep) -> Result<(), MakeError> {

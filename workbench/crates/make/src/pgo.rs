@@ -7,10 +7,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use toml::de::DeTable;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
 
 use crate::build::{Build, Profile, modified, simulation_of};
 use crate::error::MakeError;
+use crate::toml_path::value_at;
 
 /// How many seeds are run to record the profile.
 const SEEDS: &str = "100";
@@ -88,25 +90,45 @@ impl Pgo {
     }
 }
 
-/// Reads the user's `build.rustflags` from the environment, or else from the nearest config file. Cargo ignores
-/// `build.rustflags` once we set `SETTING`, so we have to pass those flags ourselves.
+/// Reads the user's `build.rustflags`. Cargo ignores them once we set `SETTING`, so we have to pass them ourselves.
+///
+/// As in cargo, the arrays of all config files are joined, starting with the most distant file. A string replaces the
+/// strings of more distant files. The environment's flags come last.
 fn build_rustflags() -> Vec<String> {
-    let words = |text: &str| text.split_whitespace().map(str::to_owned).collect();
-    let in_file = |path: PathBuf| {
-        let text = fs::read_to_string(path).ok()?;
-        let config = DeTable::parse(&text).ok()?;
-        let value = config.get_ref().get("build")?.get_ref().get("rustflags")?.get_ref();
-        let Some(list) = value.as_array() else { return value.as_str().map(words) };
-        list.iter().map(|flag| flag.get_ref().as_str().map(str::to_owned)).collect()
-    };
+    let words = |text: &str| text.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
+    let mut flags = vec![];
+    for text in config_files().iter().rev().filter_map(|path| fs::read_to_string(path).ok()) {
+        let (config, _) = DeTable::parse_recoverable(&text);
+        match value_at(config.get_ref(), "build.rustflags").map(Spanned::get_ref) {
+            Some(DeValue::String(text)) => flags = words(text),
+            Some(DeValue::Array(list)) => {
+                flags.extend(
+                    list.iter().filter_map(|flag| flag.get_ref().as_str().map(str::to_owned)),
+                );
+            }
+            _ => {}
+        }
+    }
+    flags.extend(words(&env::var("CARGO_BUILD_RUSTFLAGS").unwrap_or_default()));
+    flags
+}
+
+/// Cargo's config files, nearest first.
+fn config_files() -> Vec<PathBuf> {
     let here = env::current_dir().unwrap_or_default();
+    let mut folders: Vec<PathBuf> = here.ancestors().map(|folder| folder.join(".cargo")).collect();
     let home = env::var_os("CARGO_HOME").map(PathBuf::from);
     let home = home.or_else(|| Some(Path::new(&env::var_os("HOME")?).join(".cargo")));
-    let folders = here.ancestors().map(|folder| folder.join(".cargo")).chain(home);
-    let mut files =
-        folders.flat_map(|folder| ["config", "config.toml"].map(|name| folder.join(name)));
-    let in_environment = env::var("CARGO_BUILD_RUSTFLAGS").ok().as_deref().map(words);
-    in_environment.or_else(|| files.find_map(in_file)).unwrap_or_default()
+    let home =
+        home.and_then(|home| home.canonicalize().ok()).filter(|home| !folders.contains(home));
+    folders.extend(home);
+    let file_in = |folder: &PathBuf| {
+        ["config", "config.toml"]
+            .map(|name| folder.join(name))
+            .into_iter()
+            .find(|path| path.is_file())
+    };
+    folders.iter().filter_map(file_in).collect()
 }
 
 /// Runs `program`, and parses the major version from output such as `LLVM version: 22.1.2` or `LLVM version 22.1.2`.

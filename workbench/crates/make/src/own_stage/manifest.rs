@@ -7,7 +7,8 @@ use toml::de::{DeTable, DeValue};
 
 use super::name::crate_name;
 use crate::build::simulation_of;
-use crate::workspace::{STAGE_TABLE, challenge_comment, value_at};
+use crate::toml_path::value_at;
+use crate::workspace::{STAGE_TABLE, challenge_comment};
 
 const PREVIOUS_COMMENT: &str = "# The baseline for `make diff` and `make compare`.";
 
@@ -72,6 +73,10 @@ impl Manifest {
         }
         self.add(&path, self.0.len(), &table);
         self.span(&path).is_some()
+    }
+
+    pub fn has_challenge(&self) -> bool {
+        self.span(&format!("{STAGE_TABLE}.flags")).is_some()
     }
 
     /// Sets `previous`, the stage to compare with. A missing key is added after `flags`, in the same TOML style.

@@ -1,12 +1,16 @@
-//! Creates and removes the user's own stages.
+//! Creates and removes the user's own stages, and keeps them working after their folders are copied or replaced.
 
+mod copies;
 mod manifest;
 mod name;
 mod new;
 mod remove;
+mod replaced;
 
+pub use copies::rename_copies;
 pub use name::crate_name;
 pub(crate) use name::is_in_lock;
 pub use new::{NewStage, workload_code};
 pub(crate) use new::{files, rename};
 pub use remove::remove;
+pub use replaced::touch_replaced_files;

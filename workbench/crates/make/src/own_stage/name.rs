@@ -17,13 +17,22 @@ const KEYWORDS: &str = "abstract as async await become box break const continue 
 
 /// The reason why a new stage in the workspace `root` can't be called `name`. None if the name is allowed.
 pub fn rejection(name: &str, root: &Path) -> Option<&'static str> {
-    let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-    if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(is_plain) {
-        return Some("use lower-case letters, digits and hyphens, and start with a letter");
-    }
     // Unlike `exists`, this also finds a broken symbolic link.
-    if root.join(name).symlink_metadata().is_ok() {
+    if is_well_formed(name) && root.join(name).symlink_metadata().is_ok() {
         return Some("a file or folder of that name already exists; choose another");
+    }
+    package_rejection(name, root)
+}
+
+fn is_well_formed(name: &str) -> bool {
+    let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+    name.starts_with(|c: char| c.is_ascii_lowercase()) && name.chars().all(is_plain)
+}
+
+/// Like [`rejection`], for a stage whose folder already exists.
+pub fn package_rejection(name: &str, root: &Path) -> Option<&'static str> {
+    if !is_well_formed(name) {
+        return Some("use lower-case letters, digits and hyphens, and start with a letter");
     }
     if WORKSPACE_FOLDERS.contains(&name) {
         return Some("the workspace needs that name itself; choose another");

@@ -7,7 +7,10 @@ use std::path::{Path, PathBuf};
 use super::manifest::Manifest;
 use super::name::{crate_name, rejection};
 use crate::error::{MakeError, reject};
-use crate::workspace::{STARTER, Solution, StageCrate, WORKLOAD_FILE, Workspace, challenges_file};
+use crate::workspace::{
+    CHALLENGE_TEST, PACKAGE_PREFIX, STARTER, Solution, StageCrate, WORKLOAD_FILE, Workspace,
+    challenges_file,
+};
 
 /// The folders that are copied. Tests and benchmarks are omitted, because they are specific to the original stage.
 const COPIED_FOLDERS: [&str; 2] = ["src", "examples"];
@@ -33,7 +36,9 @@ impl NewStage<'_> {
         let from = self.from.filter(|from| *from != STARTER);
         let solution = from.map(|name| workspace.solution(name)).transpose()?.flatten();
         let challenge = match &solution {
-            Some(solution) if from == Some(self.challenge) => &*solution.challenge,
+            Some(solution) if from == Some(self.challenge) => {
+                workspace.shadowed(&solution.challenge).unwrap_or(&solution.challenge)
+            }
             _ => self.challenge,
         };
         let from = solution.as_ref().map(|solution| &*solution.name).or(from);
@@ -128,7 +133,7 @@ impl NewStage<'_> {
             copy(stage, Path::new(WORKLOAD_FILE))?;
         }
         write(&target.join("Cargo.toml"), &self.manifest(root, &original, solution)?)?;
-        write(&target.join("tests/challenge.rs"), &test(name, &target))
+        write(&target.join(CHALLENGE_TEST), &test(name, &target))
     }
 
     fn manifest(
@@ -144,7 +149,10 @@ impl NewStage<'_> {
         manifest.remove_benches();
         manifest.add_tokio();
         // A solution may add flags to its challenge. Omit those flags if the user chose a different challenge.
-        let faced = solution.filter(|solution| solution.challenge == self.challenge);
+        let faced = solution.filter(|solution| {
+            self.challenge.strip_prefix(PACKAGE_PREFIX).unwrap_or(self.challenge)
+                == solution.challenge
+        });
         let flags = faced.map_or("", |solution| &solution.flags);
         if !manifest.set_challenge(self.challenge, flags) {
             return reject(&format!(
@@ -180,7 +188,7 @@ pub(crate) fn files(folder: &Path) -> Result<Vec<PathBuf>, MakeError> {
 
 /// A crate called `raft` may contain `mod raft;`. Inside its library, `raft::Role` then refers to the module, and must
 /// not be renamed. Returns whether `file` is part of such a library.
-fn is_crate_name_a_module(root: &Path, stage: &StageCrate, file: &Path) -> bool {
+pub(super) fn is_crate_name_a_module(root: &Path, stage: &StageCrate, file: &Path) -> bool {
     let is_program = file.starts_with("src/main.rs") || file.starts_with("src/bin");
     let library = read(&root.join(stage.server())).unwrap_or_default();
     let has_module =
@@ -243,11 +251,11 @@ fn the_challenge_is_met_with_every_seed() {{
     )
 }
 
-fn read(path: &Path) -> Result<String, MakeError> {
+pub(super) fn read(path: &Path) -> Result<String, MakeError> {
     fs::read_to_string(path).map_err(MakeError::path("read", path))
 }
 
-fn write(path: &Path, text: &str) -> Result<(), MakeError> {
+pub(super) fn write(path: &Path, text: &str) -> Result<(), MakeError> {
     let folder = path.parent().unwrap_or(Path::new(""));
     fs::create_dir_all(folder)
         .and_then(|()| fs::write(path, text))

@@ -26,7 +26,7 @@ pub fn remove(workspace: &Workspace, name: &str) -> Result<String, MakeError> {
         }
     }
     let kept = move_to_backup(workspace.root(), name)?;
-    remove_lines(workspace.root(), name)?;
+    remove_lines(workspace.root(), name, workspace.shadowed(name).is_some())?;
     Ok(match kept {
         Some(kept) => format!("Removed {name}. A copy stays in {kept} until `make clean`.\n"),
         None => format!("Removed {name}.\n"),

@@ -8,7 +8,7 @@ use crate::build::{Build, Profile, simulation_of};
 use crate::error::{MakeError, one_of, reject};
 use crate::goal::Variable::{self, Bench, Bin, Challenge, From, Stage};
 use crate::invocation::Invocation;
-use crate::workspace::{STARTER, Solution, StageCrate, Workspace};
+use crate::workspace::{FlagsFor, STARTER, Solution, Workspace};
 
 /// A run with real processes uses an optimised workbench if `--rate` is at least this high. At such rates, the retries
 /// after a partition can overload an unoptimised workbench. Replies then arrive late, which causes more retries, and
@@ -99,6 +99,10 @@ impl Context<'_> {
         one_of(Challenge.name(), name, "challenge", &self.workspace.challenge_names())
     }
 
+    pub(super) fn challenge_flags(&self) -> Result<Vec<String>, MakeError> {
+        self.workspace.flags(self.challenge()?, FlagsFor::Workbench { draws: self.asked.draws() })
+    }
+
     pub(super) fn is_for_maelstrom(&self) -> Result<bool, MakeError> {
         let name = self.asked.get(Bench).or(Some("workbench"));
         Ok(one_of(Bench.name(), name, "test harness", &["workbench", "maelstrom"])? == "maelstrom")
@@ -128,21 +132,15 @@ impl Context<'_> {
         Ok((Command::new(folder.join("workbench")), folder))
     }
 
-    /// Finds the stage that defines a custom workload, if any. Tries the stage in `MODULE=` first, then `CHALLENGE=`.
-    fn stage_with_workload(&self) -> Option<StageCrate> {
-        let mut names =
-            [Stage, Challenge].into_iter().filter_map(|variable| self.asked.get(variable));
-        names.find(|name| self.has_workload(name)).map(|name| self.workspace.stage_crate(name))
-    }
-
-    /// Like [`Context::workbench`], but for a run with real processes. If the stage has a custom workload, this returns
-    /// the stage's simulation instead of the workbench, because only the simulation contains the workload's code.
+    /// Like [`Context::workbench`], but for a run with real processes. If the run has a custom workload, this returns
+    /// the simulation of its `supplier` instead of the workbench, because only that contains the workload's code.
     pub(super) fn workbench_for_processes(
         &self,
+        supplier: Option<&str>,
         packages: &[&str],
         flags: &[String],
     ) -> Result<(Command, PathBuf), MakeError> {
-        if let Some(StageCrate { package, .. }) = self.stage_with_workload() {
+        if let Some(package) = supplier.map(|stage| self.package(stage)) {
             let examples = self.builder.build(&Build::simulation(&package, Profile::Dev))?;
             let folder = match packages {
                 [] => PathBuf::new(),

@@ -1,6 +1,7 @@
 //! What each goal does.
 
 mod context;
+mod custom_workload;
 mod diff;
 mod flags;
 mod maelstrom;
@@ -16,6 +17,7 @@ use crate::build::Profile;
 use crate::error::{MakeError, reject};
 use crate::goal::{Goal, Variable};
 use crate::invocation::Invocation;
+use crate::workspace::Workspace;
 
 /// The action that remains after a goal has been checked and its programs have been built.
 #[derive(Debug)]
@@ -33,11 +35,12 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
     let make = &Context { asked: &with_canonical_names(make), ..*make };
     let start = |command| LastStep::Start(Box::new(command));
     let has_bin = make.asked.get(Variable::Bin).is_some();
+    let needs_processes = || has_bin || custom_workload::is_borrowed(make);
     Ok(match make.asked.goal() {
         Goal::Run if make.is_for_maelstrom()? => start(maelstrom::run(make)?),
         Goal::Run => start(runs::run(make)?),
-        Goal::Sweep if has_bin => start(processes::sweep(make)?),
-        Goal::Shrink if has_bin => start(processes::search(make, &["shrink"])?),
+        Goal::Sweep if needs_processes() => start(processes::sweep(make)?),
+        Goal::Shrink if needs_processes() => start(processes::search(make, &["shrink"])?),
         Goal::Watch if has_bin => start(processes::watch(make)?),
         Goal::Lab if puzzles::are_requested(make.asked) => start(puzzles::serve(make)?),
         Goal::Simulate => start(runs::simulate(make, &["test"], Profile::Dev)?),
@@ -62,6 +65,22 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
         | Goal::Soak
         | Goal::Other => LastStep::Nothing,
     })
+}
+
+/// A note for each variable that names a stage of the user, although it may be meant for the tutorial's namesake.
+pub fn notes(asked: &Invocation, workspace: &Workspace) -> Vec<String> {
+    let ambiguous = match asked.goal() {
+        Goal::New => &[Variable::From][..],
+        _ => &[Variable::From, Variable::Challenge],
+    };
+    let note = |&variable: &Variable| {
+        let (name, value) = (variable.name(), asked.get(variable)?);
+        let ours = workspace.shadowed(value)?;
+        Some(format!(
+            "{name}={value} means your own stage. For the tutorial's, write {name}={ours}."
+        ))
+    };
+    ambiguous.iter().filter_map(note).collect()
 }
 
 /// Normalises the stage and challenge names in the command. For example, `book/stages/counter` becomes `counter`.

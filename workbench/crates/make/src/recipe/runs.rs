@@ -4,13 +4,13 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use super::context::{Context, NodeProgram};
+use super::custom_workload;
 use super::flags::take_flag;
 use crate::build::{Build, Profile, simulation_of};
 use crate::error::{MakeError, reject};
 use crate::goal::Goal;
 use crate::goal::Variable::{AllowedHost, Challenge, Port, Scenario, Seeds, Stage};
 use crate::invocation::Invocation;
-use crate::workspace::{FlagsFor, WORKLOAD_FILE, workload_in};
 
 /// Chooses a build profile: an optimised build takes longer to compile, so it pays off only with many seeds. Small
 /// sweeps use the same profile as `make simulate`, `shrink` and `watch`, so that an edit is compiled only once.
@@ -22,18 +22,33 @@ fn profile_for(seeds: &str) -> Profile {
     }
 }
 
+/// What to do if a stage can't simulate a custom workload.
+const BORROW_OR_COPY: &str = "use `make run`, `make sweep` or `make shrink`, which then start real processes, or create a \
+                              stage for its challenge with `make new`";
+
 pub(super) fn run(make: &Context) -> Result<Command, MakeError> {
     let (node, flags) = (make.node()?, scenario_or_challenge(make)?);
-    let (mut command, node) = match node {
-        NodeProgram::At(path) => (make.workbench_for_processes(&[], &flags)?.0, path),
-        NodeProgram::OfPackage(package) => {
-            let (command, folder) = make.workbench_for_processes(&[&package], &flags)?;
-            (command, folder.join(package))
-        }
-    };
+    let (mut command, node) = workbench_and_node(make, node, &flags)?;
     command.arg("test").args(flags).arg("--bin").arg(node);
     command.args(last_flags(make, &single_run(make, make.asked)?));
     Ok(command)
+}
+
+/// Builds the programs of a run with real processes. Returns the workbench's command, and the node's path.
+pub(super) fn workbench_and_node(
+    make: &Context,
+    node: NodeProgram,
+    flags: &[String],
+) -> Result<(Command, PathBuf), MakeError> {
+    let supplier = custom_workload::supplier(make);
+    let build =
+        |packages: &[&str]| make.workbench_for_processes(supplier.as_deref(), packages, flags);
+    match node {
+        NodeProgram::At(path) => Ok((build(&[])?.0, path)),
+        NodeProgram::OfPackage(package) => {
+            build(&[&package]).map(|(command, folder)| (command, folder.join(&package)))
+        }
+    }
 }
 
 pub(super) fn sweep(make: &Context) -> Result<Command, MakeError> {
@@ -48,6 +63,7 @@ pub(super) fn simulate(
     profile: Profile,
 ) -> Result<Command, MakeError> {
     let (stage, mut flags) = (make.stage()?, scenario_or_challenge(make)?);
+    custom_workload::require_in(make, stage, BORROW_OR_COPY)?;
     flags.extend(last_flags(make, &single_run(make, make.asked)?));
     let mut command = Command::new(match profile {
         Profile::LongSweep => {
@@ -71,7 +87,8 @@ fn simulation(make: &Context, stage: &str, profile: Profile) -> Result<PathBuf, 
 /// Builds only the workbench, because `workbench watch` builds the stage itself after every save.
 pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
     let (asked, stage, challenge) = (make.asked, make.stage()?, make.challenge()?);
-    challenge_flags(make)?;
+    make.challenge_flags()?;
+    custom_workload::require_in(make, stage, BORROW_OR_COPY)?;
     let (mut command, folder) = make.workbench(&[])?;
     command
         .args(["watch", stage, "--challenge", challenge])
@@ -85,16 +102,20 @@ pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
         .arg("--simulate")
         .arg(folder.join("examples").join(simulation_of(&make.package(stage))));
     // Omit the challenge and the scenario from `--reproduce-with`, because the user can change them while watching.
-    command
-        .arg("--")
-        .args(last_flags(make, &asked.single_run().without(Challenge).without(Scenario)));
+    let mut flags = last_flags(make, &asked.single_run().without(Challenge).without(Scenario));
+    // `--jobs` belongs to `watch` itself, and not to the flags of each run.
+    if let Some(jobs) = take_flag(&mut flags, "--jobs") {
+        command.args(["--jobs", &jobs]);
+    }
+    command.arg("--").args(flags);
     Ok(command)
 }
 
 pub(super) fn compare(make: &Context) -> Result<Command, MakeError> {
-    let (stage, flags) = (make.stage()?, challenge_flags(make)?);
+    let (stage, flags) = (make.stage()?, make.challenge_flags()?);
     let stages = [make.other_stage()?, stage];
-    check_workload(make, stages, &flags)?;
+    let advice = "name two stages that have one with MODULE= and FROM=, or choose a built-in workload with CHALLENGE=";
+    stages.iter().try_for_each(|stage| custom_workload::require_in(make, stage, advice))?;
     let (mut command, _) = make.workbench(&[])?;
     let seeds = make.asked.get_or(Seeds, "200");
     command.args(["compare", "--seeds", seeds, "--reproduce-with"]);
@@ -106,23 +127,6 @@ pub(super) fn compare(make: &Context) -> Result<Command, MakeError> {
     }
     command.args(flags).args(make.asked.added_flags(make.more_flags));
     Ok(command)
-}
-
-/// Rejects a comparison if its workload is custom, and one of the stages defines no workload.
-fn check_workload(make: &Context, stages: [&str; 2], flags: &[String]) -> Result<(), MakeError> {
-    let flags = [flags, make.more_flags].concat().join(" ");
-    let workload = workload_in(&flags);
-    // A workload is custom if the first challenge that uses it belongs to a stage with a `workload.rs`.
-    let challenges = make.workspace.challenges().unwrap_or_default();
-    let first = challenges.iter().find(|challenge| challenge.workload() == workload);
-    let is_custom = first.is_some_and(|challenge| make.has_workload(&challenge.name));
-    match stages.into_iter().find(|stage| is_custom && !make.has_workload(stage)) {
-        Some(stage) => reject(&format!(
-            "{stage} has no {WORKLOAD_FILE}, so it can't run the workload `{workload}`: name two stages that \
-             have one with MODULE= and FROM=, or choose a built-in workload with CHALLENGE="
-        )),
-        None => Ok(()),
-    }
 }
 
 pub(super) fn progress(make: &Context) -> Result<Command, MakeError> {
@@ -144,18 +148,19 @@ pub(super) fn page_flags(asked: &Invocation) -> impl Iterator<Item = &str> {
 
 /// The flag `--scenario` if `SCENARIO=` is set, and otherwise the challenge's flags.
 pub(super) fn scenario_or_challenge(make: &Context) -> Result<Vec<String>, MakeError> {
-    let Some(scenario) = make.asked.get(Scenario) else { return challenge_flags(make) };
+    let Some(scenario) = make.asked.get(Scenario) else { return make.challenge_flags() };
     if make.asked.draws() {
         return reject("DRAW= has no effect with SCENARIO=: the scenario sets its own flags");
     }
-    if make.asked.get(Challenge).is_some() {
+    // A challenge can still choose the stage that lends its custom workload.
+    let lends = |challenge| {
+        custom_workload::supplier(make).as_deref() == Some(challenge)
+            && make.asked.get(Stage) != Some(challenge)
+    };
+    if make.asked.get(Challenge).is_some_and(|challenge| !lends(challenge)) {
         return reject("CHALLENGE= has no effect with SCENARIO=: the scenario names its workload");
     }
     Ok(vec!["--scenario".to_owned(), scenario.to_owned()])
-}
-
-pub(super) fn challenge_flags(make: &Context) -> Result<Vec<String>, MakeError> {
-    make.workspace.flags(make.challenge()?, FlagsFor::Workbench { draws: make.asked.draws() })
 }
 
 /// The command that reproduces one run. It names the challenge explicitly, so that it keeps working if the user later

@@ -8,6 +8,8 @@ use crate::own_stage::{self, NewStage, is_in_lock};
 pub(super) fn new(make: &Context) -> Result<String, MakeError> {
     let Context { asked, workspace, .. } = make;
     let named = asked.get(Challenge).map(|_| make.challenge()).transpose()?;
+    // The book's commands must work even if one of the user's stages has taken the name of their challenge.
+    let named = named.map(|name| workspace.shadowed(name).unwrap_or(name));
     let from = asked.get(From).map(|name| original(make, name)).transpose()?;
     let Some(challenge) = named.or(from) else {
         return reject(&format!(

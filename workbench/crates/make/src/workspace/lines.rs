@@ -8,6 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::definition::Definition;
+use super::manifest::has_own_challenge;
 use super::stage_crate::{PACKAGE_PREFIX, StageCrate};
 use crate::error::{MakeError, reject};
 
@@ -21,18 +22,21 @@ pub fn challenges_file(root: &Path) -> PathBuf {
 
 /// Reads all lines. If a git merge has left two lines with the same name, the last one wins.
 ///
-/// The user and the book may both have a stage called, say, `counter`. The book's definition is then renamed to
-/// `stage-counter`, its package name, so that both stages remain usable.
+/// The user may have a stage called, say, `counter`, and the tutorial a challenge of that name. The tutorial's
+/// definition is then renamed to `stage-counter`, its package name, so that both remain usable.
 pub(super) fn read(root: &Path) -> Result<Vec<Definition>, MakeError> {
     let path = challenges_file(root);
-    parse(&read_text(&path)?, &path, &|stage| StageCrate::is_shadowed(root, stage))
+    let is_taken =
+        |name: &str| StageCrate::is_shadowed(root, name) || has_own_challenge(root, name);
+    parse(&read_text(&path)?, &path, &is_taken)
 }
 
-/// Parses the text of `challenges.mk`. `path` is used only in error messages.
+/// Parses the text of `challenges.mk`. `path` is used only in error messages. `is_taken` says whether one of the
+/// user's stages has a given name.
 pub(super) fn parse(
     text: &str,
     path: &Path,
-    is_shadowed: &dyn Fn(&str) -> bool,
+    is_taken: &dyn Fn(&str) -> bool,
 ) -> Result<Vec<Definition>, MakeError> {
     let mut definitions: Vec<Definition> = vec![];
     for (number, line) in joined_lines(text) {
@@ -51,7 +55,14 @@ pub(super) fn parse(
         new.add(value);
         new.is_addition = left.ends_with('+');
         let stage = new.name.trim_end_matches(TARGETS);
-        if !new.is_own() && is_shadowed(stage) {
+        // A line that only extends a challenge follows that challenge, which may be the user's.
+        let is_shadowed = match new.is_addition || stage != new.name {
+            true => {
+                definitions.iter().any(|one| one.name.strip_prefix(PACKAGE_PREFIX) == Some(stage))
+            }
+            false => is_taken(stage),
+        };
+        if !new.is_own() && is_shadowed {
             new.name.insert_str(0, PACKAGE_PREFIX);
         }
         match definitions.iter_mut().find(|earlier| earlier.name == new.name) {
@@ -64,13 +75,12 @@ pub(super) fn parse(
     Ok(definitions)
 }
 
-/// Removes the lines of a user's stage. The book may have a stage with the same name. The book's lines are kept.
-pub(crate) fn remove_lines(root: &Path, stage: &str) -> Result<(), MakeError> {
+/// Removes the lines of a user's stage. If the stage `shadows` a challenge of the tutorial, the tutorial's lines are kept.
+pub(crate) fn remove_lines(root: &Path, stage: &str, shadows: bool) -> Result<(), MakeError> {
     let path = challenges_file(root);
     let text = read_text(&path)?;
-    let is_in_book = StageCrate::in_book(stage).exists(root);
     let is_readers = |(left, value): (&str, &str)| {
-        name(left).trim_end_matches(TARGETS) == stage && (!is_in_book || value.contains('$'))
+        name(left).trim_end_matches(TARGETS) == stage && (!shadows || value.contains('$'))
     };
     let lines = joined_lines(&text).into_iter().map(|(_, line)| line);
     let kept: String = lines.filter(|line| !line.split_once('=').is_some_and(is_readers)).collect();

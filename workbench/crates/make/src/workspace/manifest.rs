@@ -8,14 +8,15 @@ use toml::de::{DeTable, DeValue};
 
 use super::definition::Definition;
 use super::spelling::typos;
-use super::stage_crate::StageCrate;
+use super::stage_crate::{CHALLENGE_TEST, StageCrate};
 use crate::error::MakeError;
+use crate::toml_path::value_at;
 
 pub(crate) const STAGE_TABLE: &str = "package.metadata.stage";
 
 /// Reads a stage's challenge. Returns `None` if the crate is not a stage.
 pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
-    let folder = root.join(StageCrate::find(root, name).folder);
+    let folder = root.join(StageCrate::locate(root, name).folder);
     let bytes = fs::read(folder.join("Cargo.toml")).ok()?;
     let text = String::from_utf8_lossy(&bytes);
     let (manifest, errors) = DeTable::parse_recoverable(&text);
@@ -44,6 +45,16 @@ pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
         stage.mistake.get_or_insert(format!("{name}/Cargo.toml: [{STAGE_TABLE}] {mistake}"));
     }
     Some(stage)
+}
+
+/// Whether a top-level folder called `name` holds a stage that `make new` created, and that chooses its own challenge.
+pub(super) fn has_own_challenge(root: &Path, name: &str) -> bool {
+    let stage = StageCrate::top_level(name);
+    root.join(&stage.folder).join(CHALLENGE_TEST).is_file()
+        && fs::read_to_string(root.join(stage.manifest())).is_ok_and(|text| {
+            let (manifest, _) = DeTable::parse_recoverable(&text);
+            value_at(manifest.get_ref(), &format!("{STAGE_TABLE}.flags")).is_some()
+        })
 }
 
 /// An error for a misspelt key, which the workbench would otherwise ignore.
@@ -80,17 +91,4 @@ fn with_challenge(text: &str, challenge: &str) -> Option<String> {
 /// The first sentence of the comment that `make new` writes above `flags` in a stage's `Cargo.toml`.
 pub(crate) fn challenge_comment(challenge: &str) -> String {
     format!("# Its challenge: the flags of {challenge}.")
-}
-
-/// The value at a path such as `example.0.name`, with its position in the text.
-pub(crate) fn value_at<'a, 'text>(
-    manifest: &'a DeTable<'text>,
-    path: &str,
-) -> Option<&'a Spanned<DeValue<'text>>> {
-    let mut keys = path.split('.');
-    let first = manifest.get(keys.next()?)?;
-    keys.try_fold(first, |value, key| match key.parse::<usize>() {
-        Ok(index) => value.get_ref().get(index),
-        Err(_) => value.get_ref().get(key),
-    })
 }

@@ -19,11 +19,11 @@ use self::lines::TARGETS;
 pub use self::lines::challenges_file;
 pub(crate) use self::lines::remove_lines;
 pub use self::manifest::set_challenge;
-pub(crate) use self::manifest::{STAGE_TABLE, challenge_comment, value_at};
+pub(crate) use self::manifest::{STAGE_TABLE, challenge_comment};
 pub use self::solution::Solution;
+use self::stage_crate::BOOK_STAGES;
 pub use self::stage_crate::StageCrate;
-use self::stage_crate::{BOOK_STAGES, PACKAGE_PREFIX};
-pub(crate) use self::stage_crate::{STARTER, WORKLOAD_FILE};
+pub(crate) use self::stage_crate::{CHALLENGE_TEST, PACKAGE_PREFIX, STARTER, WORKLOAD_FILE};
 use crate::error::{MakeError, one_of, reject};
 
 /// The challenges and stages of a clone of the tutorial.
@@ -91,12 +91,13 @@ impl Workspace {
     /// the book's stage keeps its long name. We then rewrite references to `counter` as `stage-counter` wherever they
     /// mean the book's stage: in the tutorial's definitions, and in the user's `counter` itself.
     fn resolve_names(&mut self) {
-        let in_book = |name: &str| StageCrate::in_book(name).exists(&self.root);
-        let names = self.definitions.iter().map(|one| one.name.as_str());
-        let names: Vec<String> = names.filter(|name| in_book(name)).map(str::to_owned).collect();
+        let names: Vec<String> = self.definitions.iter().map(|one| one.name.clone()).collect();
         for name in &names {
             let package = &StageCrate::in_book(name).package;
-            let is_shadowed = StageCrate::is_shadowed(&self.root, name);
+            let is_shadowed = self.shadowed(name).is_some();
+            if !is_shadowed && (!self.is_listed(name) || names.contains(package)) {
+                continue;
+            }
             for one in &mut self.definitions {
                 if !is_shadowed {
                     one.rename(package, name);
@@ -105,6 +106,19 @@ impl Workspace {
                 }
             }
         }
+    }
+
+    /// If one of the user's stages has taken the name of a challenge of the tutorial, returns that challenge's other
+    /// name, such as `stage-counter`.
+    pub fn shadowed(&self, name: &str) -> Option<&str> {
+        self.find(name)?;
+        let ours = self.find(&StageCrate::in_book(name).package)?;
+        (!ours.is_own()).then_some(&ours.name)
+    }
+
+    /// The user's stage whose package has this name. The two names differ if the stage's folder was renamed.
+    pub fn own_stage_of(&self, package: &str) -> Option<&str> {
+        self.own_stages().into_iter().find(|stage| self.stage_crate(stage).package == package)
     }
 
     /// Normalises a stage or challenge name. For example, `stage-counter` and `book/stages/counter` become `counter`.
@@ -283,6 +297,14 @@ impl Workspace {
         }
     }
 
+    /// The stage that defines a custom workload: the first stage whose challenge uses it, if that stage has a
+    /// `workload.rs`. Returns `None` for a built-in workload.
+    pub(crate) fn stage_defining(&self, workload: &str) -> Option<String> {
+        let challenges = self.challenges().unwrap_or_default();
+        let first = challenges.into_iter().find(|challenge| challenge.workload() == workload)?;
+        self.stage_crate(&first.name).has_workload(&self.root).then_some(first.name)
+    }
+
     /// Resolves an alias. For example, if the stage `mine` has only the flags `$(echo)`, then `mine` becomes `echo`.
     /// Unlike the alias, the result keeps its meaning if the user later edits `mine`. Other names are unchanged.
     pub fn lasting_name<'a>(&'a self, name: &'a str) -> &'a str {
@@ -328,6 +350,10 @@ impl Workspace {
     }
 
     fn has_folder(&self, definition: &Definition) -> bool {
-        self.stage_crate(&definition.name).exists(&self.root)
+        StageCrate::locate(&self.root, &definition.name).exists(&self.root)
+    }
+
+    pub(crate) fn stage_folder(&self, stage: &str) -> PathBuf {
+        StageCrate::locate(&self.root, stage).folder
     }
 }

@@ -7,8 +7,16 @@
 //!
 //! Cargo rejects a workspace in which two packages have the same name. The prefix `stage-` lets us add a stage to the
 //! book even if a user has already created a stage with the same name.
+//!
+//! A stage is identified by its folder. If the user renames the folder, the package keeps its old name, so we read that
+//! name from the folder's `Cargo.toml`.
 
+use std::fs;
 use std::path::{Path, PathBuf};
+
+use toml::de::DeTable;
+
+use crate::toml_path::value_at;
 
 /// The folder that contains the book's stages: all stages after the first five.
 pub(crate) const BOOK_STAGES: &str = "book/stages";
@@ -21,6 +29,9 @@ const STARTER_FOLDER: &str = "workbench/starter";
 
 /// The file in which a stage may define its own workload. It is outside `src/`, because a node doesn't need it.
 pub(crate) const WORKLOAD_FILE: &str = "workload.rs";
+
+/// The test that `make new` writes. The tutorial's stages have no such file.
+pub(crate) const CHALLENGE_TEST: &str = "tests/challenge.rs";
 
 /// The crate of a stage.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,6 +47,18 @@ impl StageCrate {
     /// Locates a stage's crate in the workspace `root`. The crate need not exist. A top-level folder takes precedence
     /// over `book/stages`. `stage` may also be a package name, such as `stage-counter`.
     pub fn find(root: &Path, stage: &str) -> StageCrate {
+        let usual = StageCrate::locate(root, stage);
+        StageCrate { package: usual.declared_package(root).unwrap_or(usual.package), ..usual }
+    }
+
+    fn declared_package(&self, root: &Path) -> Option<String> {
+        let text = fs::read_to_string(root.join(self.manifest())).ok()?;
+        let (manifest, _) = DeTable::parse_recoverable(&text);
+        value_at(manifest.get_ref(), "package.name")?.get_ref().as_str().map(str::to_owned)
+    }
+
+    /// Like [`StageCrate::find`], but reads no file. It assumes that the package has the usual name.
+    pub(super) fn locate(root: &Path, stage: &str) -> StageCrate {
         let top_level = StageCrate::top_level(stage);
         let in_book = StageCrate::in_book(stage.strip_prefix(PACKAGE_PREFIX).unwrap_or(stage));
         match stage {
@@ -52,7 +75,7 @@ impl StageCrate {
         if in_book.exists(root) { in_book } else { StageCrate::top_level(stage) }
     }
 
-    fn top_level(name: &str) -> StageCrate {
+    pub(super) fn top_level(name: &str) -> StageCrate {
         StageCrate { folder: name.into(), package: name.to_owned() }
     }
 
@@ -74,6 +97,13 @@ impl StageCrate {
     /// Whether the stage defines a custom workload in `workload.rs`.
     pub fn has_workload(&self, root: &Path) -> bool {
         root.join(&self.folder).join(WORKLOAD_FILE).is_file()
+    }
+
+    /// Whether the stage's simulation may contain a custom workload, in `workload.rs` or elsewhere.
+    pub(crate) fn may_simulate_custom_workload(&self, root: &Path) -> bool {
+        let example = fs::read_to_string(root.join(&self.folder).join("examples/simulate.rs"));
+        self.has_workload(root)
+            || example.is_ok_and(|code| code.to_lowercase().contains("workload"))
     }
 
     pub(crate) fn manifest(&self) -> PathBuf {

@@ -160,3 +160,52 @@ fn the_stage_for_a_soak_has_no_liveness_check() {
         workbench_make::Workspace::read(crate::folder::repository()).expect("a workspace");
     assert_eq!(workspace.last_stage(), Some("broadcast-restart"));
 }
+
+#[test]
+fn a_stage_that_borrows_a_workload_is_shrunk_and_rerun_as_real_processes() {
+    let folder = with_locks();
+    folder.write("small.toml", "workload = 'lock'\n");
+    for (line, program) in [
+        ("shrink MODULE=echo CHALLENGE=lock SEED=1", "stage-lock shrink"),
+        ("sweep MODULE=echo CHALLENGE=my-lock", "my-lock sweep"),
+        ("run MODULE=echo SCENARIO=small.toml", "stage-lock test"),
+        ("run MODULE=echo CHALLENGE=my-lock SCENARIO=small.toml", "my-lock test"),
+    ] {
+        let started = folder.does(&format!("make {line}"));
+        assert!(started.starts_with(&format!("built/simulate-{program} ")), "{started}");
+        assert_contains(&started, " --bin built/echo ");
+        assert_contains(&started, " --reproduce-with <make run MODULE=echo ");
+    }
+    for line in ["simulate CHALLENGE=lock", "simulate SCENARIO=small.toml", "watch CHALLENGE=lock"]
+    {
+        assert_contains(&folder.rejects(&format!("make {line} MODULE=echo")), "use `make run`");
+    }
+    let line = "make run MODULE=my-lock CHALLENGE=lock SCENARIO=small.toml";
+    assert_contains(&folder.rejects(line), "CHALLENGE= has no effect");
+}
+
+#[test]
+fn a_new_stage_gets_the_books_challenge_even_if_a_readers_stage_has_its_name() {
+    let folder = with_counters(Folder::with_makefile());
+    own_counter(&folder, "[package.metadata.stage]\nflags = \"$(echo)\"\n");
+    folder.does("make new MODULE=mine FROM=echo CHALLENGE=counter");
+    assert_eq!(flags(&folder, "mine"), "-w g-counter --strict");
+    let printed = folder.shell("make run MODULE=mine CHALLENGE=counter").succeeds();
+    assert_contains(&printed, "write CHALLENGE=stage-counter");
+}
+
+#[test]
+fn a_readers_stage_keeps_its_challenge_if_we_add_a_challenge_that_has_no_stage() {
+    let folder = Folder::new();
+    folder.does("make new MODULE=store-kv FROM=echo");
+    folder.line("store-kv = -w lin-kv\nstore-kv_targets = --strict");
+    let challenges = folder.read("workbench/challenges.mk");
+    assert_eq!(flags(&folder, "store-kv"), "-w echo --node-count 1");
+    assert_eq!(folder.workspace().own_stages(), ["store-kv"]);
+
+    folder.does("make new MODULE=mine FROM=echo CHALLENGE=store-kv");
+    assert_eq!(flags(&folder, "mine"), "-w lin-kv --strict");
+    folder.does("make remove MODULE=store-kv");
+    assert_eq!(folder.read("workbench/challenges.mk"), challenges, "our lines stay");
+    assert_eq!(flags(&folder, "mine"), "-w lin-kv --strict");
+}

@@ -3,11 +3,13 @@
 
 mod book_stages;
 mod challenges;
+mod dependencies;
 mod dry_run;
 mod folder;
 mod invocation;
 mod maelstrom;
 mod makefile;
+mod moved_stages;
 mod own_stages;
 mod pgo;
 mod recipes;

@@ -108,3 +108,13 @@ fn the_users_rustflags_are_kept_however_they_are_configured() {
         assert_contains(&printed, " -Cprofile-generate");
     }
 }
+
+#[test]
+fn the_rustflags_of_all_config_files_are_joined() {
+    let folder = with_merger("bin/llvm-profdata", "22.1.2");
+    folder.write("cargo-home/config.toml", "[build]\nrustflags = ['--cfg=home']");
+    folder.write(".cargo/config.toml", "[build]\nrustflags = ['--cfg=near']");
+    folder.shell(&format!("CARGO_BUILD_RUSTFLAGS=--cfg=set {LONG_SWEEP}")).succeeds();
+    let builds = folder.called("bin/cargo").expect("builds");
+    assert_contains(&builds, r#"["--cfg=home","--cfg=near","--cfg=set","-Cprofile-generate"]"#);
+}

@@ -1,0 +1,58 @@
+//! Finds the code of a run's custom workload.
+//!
+//! Only the simulation of the stage that defines a workload contains that workload. Another node can *borrow* it, as in
+//! `make run MODULE=echo CHALLENGE=lock`: the simulation of `lock` then starts that node as real processes.
+
+use std::fs;
+
+use toml::de::DeTable;
+
+use super::context::Context;
+use crate::error::{MakeError, reject};
+use crate::goal::Variable::{Challenge, Scenario, Stage};
+use crate::workspace::{WORKLOAD_FILE, workload_in};
+
+/// The name of the run's workload. It is empty if the flags or the scenario are invalid.
+fn workload(make: &Context) -> String {
+    let Some(scenario) = make.asked.get(Scenario) else {
+        let flags = [&make.challenge_flags().unwrap_or_default(), make.more_flags].concat();
+        return workload_in(&flags.join(" ")).to_owned();
+    };
+    let paths = [make.workspace.root(), make.typed_in].map(|folder| folder.join(scenario));
+    // Reading a pipe would leave nothing for the run.
+    let file = paths.iter().find(|path| path.is_file());
+    let text = file.and_then(|path| fs::read_to_string(path).ok()).unwrap_or_default();
+    let (settings, _) = DeTable::parse_recoverable(&text);
+    let name = settings.get_ref().get("workload").and_then(|name| name.get_ref().as_str());
+    name.unwrap_or_default().to_owned()
+}
+
+/// The stage whose simulation runs the real processes, if any. Tries `MODULE=`, then `CHALLENGE=`, and then the
+/// workload's name.
+pub(super) fn supplier(make: &Context) -> Option<String> {
+    let mut names = [Stage, Challenge].into_iter().filter_map(|variable| make.asked.get(variable));
+    let named = names.find(|name| make.has_workload(name)).map(str::to_owned);
+    named.or_else(|| make.workspace.stage_defining(&workload(make)))
+}
+
+/// Whether the run has a custom workload that the simulation of `stage` doesn't contain.
+pub(super) fn is_missing_in(make: &Context, stage: &str) -> bool {
+    !make.workspace.stage_crate(stage).may_simulate_custom_workload(make.workspace.root())
+        && make.workspace.stage_defining(&workload(make)).is_some()
+}
+
+/// Whether the stage in `MODULE=` has to borrow the run's workload.
+pub(super) fn is_borrowed(make: &Context) -> bool {
+    make.stage().is_ok_and(|stage| is_missing_in(make, stage))
+}
+
+/// Fails if `stage` can't simulate the run's workload. `advice` says what to do instead.
+pub(super) fn require_in(make: &Context, stage: &str, advice: &str) -> Result<(), MakeError> {
+    if !is_missing_in(make, stage) {
+        return Ok(());
+    }
+    let workload = workload(make);
+    reject(&format!(
+        "{stage} has no {WORKLOAD_FILE}, so it can't run the workload `{workload}` in a simulation: {advice}"
+    ))
+}

@@ -1,0 +1,60 @@
+//! `MODULE=` means the code in that folder, even after the folder has been renamed, copied or replaced.
+
+use crate::folder::{Folder, assert_contains};
+
+/// A workspace with the reader's stages `first` and `second`.
+fn with_two_stages() -> Folder {
+    let folder = Folder::with_makefile();
+    folder.write("echo/src/main.rs", "use echo::Server;\n");
+    folder.write("echo/examples/simulate.rs", "");
+    folder.does("make new MODULE=first FROM=echo");
+    folder.does("make new MODULE=second FROM=echo");
+    folder
+}
+
+#[test]
+fn a_renamed_folder_is_built_as_the_package_that_it_contains() {
+    let folder = with_two_stages();
+    folder.shell("mv first earlier && mv second first").succeeds();
+    for (stage, package) in [("earlier", "first"), ("first", "second")] {
+        let started = folder.does(&format!("make simulate MODULE={stage}"));
+        assert!(started.starts_with(&format!("built/simulate-{package} ")), "{started}");
+        folder.shell(&format!("make test MODULE={stage}")).succeeds();
+        assert_contains(
+            &folder.called("bin/cargo").expect("a call"),
+            &format!("--package {package} "),
+        );
+        assert_eq!(folder.workspace().own_stage_of(package), Some(stage));
+    }
+    folder.shell("make test").succeeds();
+    assert!(!folder.called("bin/cargo").expect("calls").contains("earlier"));
+}
+
+#[test]
+fn a_copied_folder_gets_a_package_name_of_its_own() {
+    let folder = with_two_stages();
+    let original = folder.read("first/Cargo.toml");
+    for (source, copy) in [("first", "attempt"), ("echo", "my-echo")] {
+        let printed =
+            folder.shell(&format!("cp -r {source} {copy} && make run MODULE={copy}")).succeeds();
+        assert_contains(&printed, &format!("is now called `{copy}`"));
+        let started = folder.called("target/debug/workbench").expect("a run");
+        assert_contains(&started, &format!("-w echo --node-count 1 --bin target/debug/{copy} "));
+    }
+    assert_eq!(folder.read("my-echo/src/main.rs"), "use my_echo::Server;\n");
+    assert_contains(&folder.read("attempt/tests/challenge.rs"), "use attempt::Server;");
+    assert_eq!(folder.read("first/Cargo.toml"), original);
+
+    let printed = folder.shell("cp -r first first.old && make run MODULE=first").succeeds();
+    assert_contains(&printed, "Rename the folder first.old/");
+    assert_eq!(folder.read("first.old/Cargo.toml"), original);
+}
+
+#[test]
+fn a_source_file_that_an_older_one_replaces_becomes_newer_than_the_last_build() {
+    let folder = with_two_stages();
+    let age = "touch -t 200001010000 old.rs first/src/*.rs && touch -t 201001010000 built";
+    folder.shell(&format!("{age} && make run MODULE=first")).succeeds();
+    let newer = "mv old.rs first/src/lib.rs && make run MODULE=first 2>&- && find first/src -name '*.rs' -newer built";
+    assert_eq!(folder.shell(newer).succeeds(), "first/src/lib.rs\n");
+}
