@@ -53,6 +53,11 @@ pub trait System {
     /// Called for each write to stderr. Returns whether the written bytes should be discarded.
     fn discards_stderr(&self) -> bool;
 
+    /// Called for each write to stdout. Returns whether the written bytes should be discarded.
+    fn discards_stdout(&self) -> bool {
+        false
+    }
+
     /// Called when the process is about to exit with `status`. Returns the status that the process should exit with.
     fn exit_status(&self, status: i32) -> i32 {
         status
@@ -78,6 +83,8 @@ pub enum Call<'a> {
     },
     /// These bytes were written to stderr, and discarded.
     DiscardedStderr(&'a [u8]),
+    /// These bytes were written to stdout, and discarded.
+    DiscardedStdout(&'a [u8]),
     /// The process is about to abort. `observe` may then be running in a signal handler, on a small stack.
     Abort,
 }

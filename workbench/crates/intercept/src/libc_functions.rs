@@ -97,11 +97,14 @@ replace! {
     }
 
     fn write(file: c_int, bytes: *const c_void, length: usize) -> isize {
-        let is_discarded = file == libc::STDERR_FILENO && with_system(|system| system.discards_stderr()) == Some(true);
+        let is_stdout = file == libc::STDOUT_FILENO;
+        let discards = |system: &dyn System| if is_stdout { system.discards_stdout() } else { system.discards_stderr() };
+        let is_discarded = (is_stdout || file == libc::STDERR_FILENO) && with_system(discards) == Some(true);
         if is_discarded && length > 0 {
             // SAFETY: The caller provides `length` bytes.
             let bytes = unsafe { slice::from_raw_parts(bytes.cast(), length) };
-            with_system(|system| system.observe(Call::DiscardedStderr(bytes)));
+            let call = if is_stdout { Call::DiscardedStdout(bytes) } else { Call::DiscardedStderr(bytes) };
+            with_system(|system| system.observe(call));
         }
         is_discarded.then_some(length as isize)
     }

@@ -9,7 +9,10 @@ use world::time::Time;
 
 const NO_REPLY: &str = "did not answer with ";
 const KILLED: &str = "was killed by signal ";
+const EXITED: &str = "exited with status ";
+const ENDED: &str = "ended by itself";
 const INTO_THE_RUN: &str = " into the run";
+const DURING_SET_UP: &str = "during set-up";
 
 /// Describes a set-up request, such as `init`, that got no reply of the `expected` type in time.
 pub(crate) fn timed_out(expected: &str, timeout: Duration) -> String {
@@ -30,6 +33,36 @@ pub(crate) fn killed_by(signal: i32) -> String {
     format!("{KILLED}{signal}")
 }
 
+pub(crate) fn exited_with(status: i32) -> String {
+    format!("{EXITED}{status}")
+}
+
+/// Describes the end of a simulated node.
+pub(crate) fn ended() -> String {
+    ENDED.to_owned()
+}
+
+/// Whether the node has ended, as opposed to a failure in which it keeps running.
+pub fn has_ended(what: &str) -> bool {
+    [EXITED, KILLED, ENDED].iter().any(|phrase| summary(what).contains(phrase))
+}
+
+/// How the node failed, without the time and the details: `exited with status 1`.
+pub fn summary(what: &str) -> &str {
+    let line = what.split(['\n', ':']).next().unwrap_or(what);
+    let before_time = match line.split_once(INTO_THE_RUN) {
+        Some((before, _)) => before.trim_end_matches(" s").trim_end_matches(|c| c != ' '),
+        None => line.trim_end_matches(DURING_SET_UP),
+    };
+    before_time.trim_end_matches([' ', ','])
+}
+
+/// Parses the line that `common` logs when it can't deserialise the reply to an RPC. Returns the sender and the reason.
+pub fn unreadable_reply(line: &str) -> Option<(&str, &str)> {
+    let (src, rest) = line.strip_prefix("the reply of ")?.split_once(" does not fit (")?;
+    Some((src, rest.split_once("): {").map_or(rest, |(why, _)| why)))
+}
+
 /// Whether the node's process was killed by `SIGKILL`.
 pub fn is_sigkill(what: &str) -> bool {
     what.starts_with(&killed_by(9))
@@ -38,6 +71,10 @@ pub fn is_sigkill(what: &str) -> bool {
 /// Formats the time of a failure, as in `3.200 s into the run`.
 pub(crate) fn into_the_run(at: Time) -> String {
     format!("{at}{INTO_THE_RUN}")
+}
+
+pub(crate) fn during_set_up() -> String {
+    DURING_SET_UP.to_owned()
 }
 
 /// When the node failed, to the millisecond, if the text says so.
@@ -64,5 +101,17 @@ mod tests {
         let at = Time::ZERO + Duration::from_millis(3200);
         assert_eq!(time_of(&format!("{}, {}", killed_by(9), into_the_run(at))), Some(at));
         assert_eq!(time_of(&killed_by(9)), None);
+    }
+
+    #[test]
+    fn the_summary_of_a_failure_omits_its_time_and_its_details() {
+        for when in [during_set_up(), into_the_run(Time::ZERO + Duration::from_millis(3200))] {
+            let what = format!("{}, {when}\n\nIts input: …", exited_with(3));
+            assert_eq!(summary(&what), "exited with status 3");
+            assert!(has_ended(&what));
+        }
+        let wrong = wrong_reply("init_ok", "the helper exited with status 1");
+        assert_eq!(summary(&wrong), "did not answer with init_ok");
+        assert!(!has_ended(&wrong));
     }
 }

@@ -5,7 +5,9 @@ use tokio::time::Instant;
 use world::error::Error;
 use world::names::NodeNames;
 use world::network::Envelope;
+use world::record::description::{Describe, described};
 
+use super::reply::is_reply;
 use crate::cluster::max_messages_at_once;
 
 /// Counts messages, and reports when there are too many, either in the whole run or at one instant. The limit per
@@ -35,6 +37,7 @@ pub struct MessageLimits {
     examples: Vec<String>,
     /// How many replies were skipped while collecting `examples`.
     replies: u64,
+    describe: Option<Describe>,
 }
 
 impl MessageLimits {
@@ -63,7 +66,21 @@ impl MessageLimits {
             under_way: 0,
             replies: 0,
             examples: vec![],
+            describe: None,
         }
+    }
+
+    /// Shows the examples of a storm as the server describes them.
+    pub(crate) fn described_by(self, describe: Option<Describe>) -> MessageLimits {
+        MessageLimits { describe, ..self }
+    }
+
+    fn example(&self, envelope: &Envelope) -> String {
+        let body = self.describe.and_then(|describe| described(describe, envelope));
+        body.map_or_else(
+            || envelope.in_words(&self.nodes),
+            |body| Envelope { body, ..envelope.clone() }.in_words(&self.nodes),
+        )
     }
 
     /// The current limit on messages at one instant.
@@ -100,16 +117,14 @@ impl MessageLimits {
         } else {
             return None;
         };
-        if envelope.body.get().contains("\"in_reply_to\"")
-            && self.replies < MessageLimits::MAX_SKIPPED_REPLIES
-        {
+        if is_reply(envelope.body.get()) && self.replies < MessageLimits::MAX_SKIPPED_REPLIES {
             self.replies += 1;
             // Keep one reply, which may show why the requests are repeated.
             if self.replies > 1 {
                 return None;
             }
         }
-        self.examples.push(envelope.in_words(&self.nodes));
+        self.examples.push(self.example(envelope));
         let messages = self.examples.clone();
         (messages.len() == MessageLimits::MAX_EXAMPLES).then_some(Error::Storm { what, messages })
     }
@@ -120,7 +135,7 @@ impl MessageLimits {
         (self.under_way > MessageLimits::MAX_BYTES_IN_FLIGHT).then(|| {
             let most = MessageLimits::MAX_BYTES_IN_FLIGHT >> 20;
             let what = format!("more than {most} MiB in flight");
-            Error::Storm { what, messages: vec![envelope.in_words(&self.nodes)] }
+            Error::Storm { what, messages: vec![self.example(envelope)] }
         })
     }
 
@@ -206,6 +221,14 @@ mod tests {
         assert_eq!(limits.replies, MessageLimits::MAX_SKIPPED_REPLIES);
         limits.examples.clear();
         assert!((0..MessageLimits::MAX_EXAMPLES).any(|_| limits.sent(&reply, || 0).is_some()));
+    }
+
+    #[test]
+    fn examples_are_shown_as_the_server_describes_them() {
+        let mut limits = limits(2, 2, 300).described_by(Some(|_| Some("a heartbeat".into())));
+        let message = envelope(r#"{"type":"raft","bytes":"CAgQ"}"#);
+        let error = (0..1000).find_map(|_| limits.sent(&message, || 200_000)).unwrap().to_string();
+        assert!(error.contains("a heartbeat") && !error.contains("CAgQ"), "{error}");
     }
 
     #[test]

@@ -28,6 +28,10 @@ pub enum Use {
     Service,
     /// The node called `tokio::spawn`. This is detected only in a short trial before the run (see `stray_tasks`).
     StrayTask,
+    /// The node wrote to stdout, which a real node must reserve for its messages.
+    Stdout,
+    /// A task from `tokio::spawn` panicked. `common` doesn't catch such a panic, so it isn't in any node's log.
+    StrayPanic,
 }
 
 /// A set of [`Use`]s. Clones share the same set, so one set can collect the uses of all runs of a server, on all

@@ -11,6 +11,7 @@
 //! the first [`Conflict`] is kept, because later conflicts usually follow from the first.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -36,8 +37,19 @@ pub struct Claim {
 
 impl Claim {
     /// Parses a log line. Returns `None` for an ordinary line, and an error for a line that starts
-    /// like a claim but is malformed. A logger's prefix, such as `INFO:root:`, may precede the claim.
+    /// like a claim but is malformed. A logger's prefix, such as `INFO:root:`, may precede the claim. The claim may also be
+    /// inside a quoted string, as in the JSON or logfmt line of a structured logger.
     pub fn parse(line: &[u8]) -> Result<Option<Claim>, String> {
+        let plain = Claim::parse_plain(line);
+        // Quoting a claim escapes its own quotes, so a line without a backslash has no quoted claim.
+        if matches!(plain, Ok(Some(_))) || !line.contains(&b'\\') {
+            return plain;
+        }
+        let mut quoted = quoted_strings(line).map(|text| Claim::parse_plain(text.as_bytes()));
+        quoted.find(|parsed| *parsed != Ok(None)).unwrap_or(plain)
+    }
+
+    fn parse_plain(line: &[u8]) -> Result<Option<Claim>, String> {
         #[derive(Deserialize)]
         struct ClaimLine<'a> {
             key: String,
@@ -62,6 +74,17 @@ impl Claim {
         const OVERHEAD: usize = 200;
         OVERHEAD + 2 * self.key.len() + self.value.to_string().len()
     }
+}
+
+/// The JSON strings in a line, without their quotes and escapes.
+fn quoted_strings(mut line: &[u8]) -> impl Iterator<Item = String> {
+    std::iter::from_fn(move || {
+        let start = line.iter().position(|byte| *byte == b'"')?;
+        let mut strings = serde_json::Deserializer::from_slice(&line[start..]).into_iter();
+        let text = strings.next()?.ok()?;
+        line = &line[start + strings.byte_offset()..];
+        Some(text)
+    })
 }
 
 /// Finds the JSON that follows `claim:` in a line. Ignores ordinary log messages, such as `received claim: {…}`.
@@ -126,12 +149,16 @@ pub struct ClaimLog {
     keys: VecDeque<(String, usize)>,
     bytes: usize,
     conflict: Option<(String, [Entry; 2])>,
+    /// How far the run's clock was behind the wall clock at the last call of [`ClaimLog::convert_times`].
+    lag: Duration,
 }
 
 #[derive(Debug, Clone)]
 struct Entry {
     node: usize,
     time: Instant,
+    /// Whether [`ClaimLog::convert_times`] has converted `time`.
+    is_converted: bool,
     value: JsonValue,
 }
 
@@ -144,7 +171,7 @@ impl ClaimLog {
         if self.conflict.is_some() {
             return;
         }
-        let entry = |value| Entry { node, time: Instant::now(), value };
+        let entry = |value| Entry { node, time: Instant::now(), is_converted: false, value };
         match self.first.get(&claim.key) {
             Some(first) if first.value == claim.value => {}
             Some(first) => self.conflict = Some((claim.key, [first.clone(), entry(claim.value)])),
@@ -152,6 +179,27 @@ impl ClaimLog {
                 self.reserve(&claim);
                 self.first.insert(claim.key, entry(claim.value));
             }
+        }
+    }
+
+    /// Converts the times of the claims that were added since the last call, from the wall clock to the run's clock.
+    pub fn convert_times(&mut self, convert: &dyn Fn(Instant) -> Instant) {
+        let now = Instant::now();
+        self.lag = now - convert(now);
+        let convert_new = |entry: &mut Entry| {
+            let is_new = !std::mem::replace(&mut entry.is_converted, true);
+            if is_new {
+                entry.time = convert(entry.time);
+            }
+            is_new
+        };
+        for (key, _) in self.keys.iter().rev() {
+            if !self.first.get_mut(key).is_some_and(convert_new) {
+                break;
+            }
+        }
+        for entry in self.conflict.iter_mut().flat_map(|(_, entries)| entries) {
+            convert_new(entry);
         }
     }
 
@@ -170,9 +218,9 @@ impl ClaimLog {
     /// The first conflict, with times relative to `origin`, the start of the main phase.
     pub fn conflict(&self, nodes: &NodeNames, origin: Instant) -> Option<Conflict> {
         let (key, entries) = self.conflict.clone()?;
-        let claims = entries.map(|Entry { node, time, value }| ClaimedValue {
+        let claims = entries.map(|Entry { node, time, is_converted, value }| ClaimedValue {
             node: nodes[node].to_owned(),
-            time: Time::between(origin, time),
+            time: Time::between(origin, if is_converted { time } else { time - self.lag }),
             value,
         });
         Some(Conflict { key, claims })
@@ -219,6 +267,32 @@ mod tests {
             let line = format!(r#"{before}{{"key":"a","value":1}}{after}"#);
             assert_eq!(Claim::parse(line.as_bytes()), Ok(Some(claim("a", "1"))), "{line}");
         }
+    }
+
+    #[test]
+    fn a_claim_may_be_a_string_in_a_structured_log_line() {
+        let quoted = |json: &str| serde_json::Value::from(format!("claim: {json}")).to_string();
+        for (before, after) in [
+            (r#"{"level":"info","msg":"#, "}"),
+            (r#"{"fields":{"note":"a \"b\"","message":"#, r#"},"target":"raft"}"#),
+            ("level=INFO msg=", " term=3"),
+        ] {
+            let parse = |json| Claim::parse(format!("{before}{}{after}", quoted(json)).as_bytes());
+            assert_eq!(parse(r#"{"key":"a","value":1}"#), Ok(Some(claim("a", "1"))), "{before}");
+            assert!(parse(r#"{"key":"a"}"#).is_err(), "{before}");
+        }
+    }
+
+    #[test]
+    fn the_time_of_each_claim_is_converted_once() {
+        let (mut log, origin) = (ClaimLog::default(), Instant::now());
+        let times = [2, 4].map(Duration::from_secs);
+        for (value, time) in ["1", "2"].into_iter().zip(times) {
+            log.add(0, claim("a", value));
+            log.convert_times(&|_| origin + time);
+        }
+        let claims = log.conflict(&NodeNames::numbered(1), origin).unwrap().claims;
+        assert_eq!(claims.map(|claim| claim.time.since(Time::ZERO)), times);
     }
 
     #[test]

@@ -9,16 +9,24 @@
 use std::panic::catch_unwind;
 
 use serde::Deserialize;
-use serde_json::value::RawValue;
+use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value as Json, json};
 
+use crate::endpoint::Endpoint;
 use crate::json::fields::Fields;
+use crate::network::Envelope;
 
 /// Describes a message, given its body as JSON text. Returns `None` if the body needs no description.
 pub type Describe = fn(&str) -> Option<Json>;
 
+/// A message's description, as a body. Only messages between nodes have a description.
+pub fn described(describe: Describe, envelope: &Envelope) -> Option<Box<RawValue>> {
+    let (Endpoint::Node(_), Endpoint::Node(_)) = (envelope.src, envelope.dest) else { return None };
+    to_raw_value(&complete_description(describe, &envelope.body)?).ok()
+}
+
 /// Calls `describe` on `body`. If the result omits `type`, `msg_id` or `in_reply_to`, copies that field from `body`.
-pub(super) fn describe(describe: Describe, body: &RawValue) -> Option<Json> {
+fn complete_description(describe: Describe, body: &RawValue) -> Option<Json> {
     let panicked = |_| Some(json!({"error": "describe panicked", "body": body}));
     let mut described = match catch_unwind(|| describe(body.get())).unwrap_or_else(panicked)? {
         Json::Object(fields) => fields,

@@ -47,8 +47,9 @@ fn parse(event: &Event) -> Option<HeldLink> {
 
 /// Describes each hold: `0.000 s to 2.000 s: n1's messages to n0`.
 pub fn describe(history: &History) -> Vec<String> {
-    let describe = |HeldLink { at, until, from, to, .. }| {
-        format!("{at} to {until}: {from}'s messages to {to}")
+    let describe = |HeldLink { at, until, from, to, sent_before }| {
+        let only = sent_before.map(|cutoff| format!(", if sent before {cutoff}"));
+        format!("{at} to {until}: {from}'s messages to {to}{}", only.unwrap_or_default())
     };
     held_links(history).into_iter().map(describe).collect()
 }
@@ -62,4 +63,21 @@ pub fn changes(history: &History) -> Vec<(Time, String)> {
         [(at, format!("{messages} are held")), (until, format!("{messages} are released"))]
     });
     changes.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_summary_of_a_hold_says_which_messages_it_held() {
+        let [at, cutoff, until] =
+            [1, 2, 3].map(|seconds| Time::from_nanos(seconds * 1_000_000_000));
+        let (mut history, hold) = (History::default(), Hold::new((1, 0), at, until));
+        record(&mut history, &hold.only_sent_before(cutoff), &NodeNames::numbered(2));
+        assert_eq!(
+            describe(&history),
+            ["1.000 s to 3.000 s: n1's messages to n0, if sent before 2.000 s"]
+        );
+    }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
+use crate::compact::SortCompact;
 use crate::endpoint::Endpoint;
 use crate::names::NodeNames;
 use crate::time::Time;
@@ -57,6 +58,17 @@ impl InvalidOutputLog {
             kept.push(Kept { at, reason, line });
         }
         *count == 1
+    }
+
+    /// Adds the lines of another log.
+    pub fn append(&mut self, other: InvalidOutputLog) {
+        for (node, (more, mut lines)) in other.0 {
+            let (count, kept) = self.0.entry(node).or_default();
+            *count += more;
+            kept.append(&mut lines);
+            kept.sort_compact_by_key(|line| line.at);
+            kept.truncate(InvalidOutputLog::MAX_KEPT_LINES);
+        }
     }
 
     /// The first invalid line of `node`, as a pair of the reason and the line.

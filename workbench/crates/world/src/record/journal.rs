@@ -8,7 +8,6 @@ use serde_json::value::RawValue;
 use tokio::time::Instant;
 
 use super::description::{self, Describe};
-use crate::endpoint::Endpoint;
 use crate::json::file::read_lines;
 use crate::names::NodeNames;
 use crate::network::{Disposition, Envelope};
@@ -301,9 +300,8 @@ impl Journal {
         }
         self.line.clear();
         let written = serde_json::to_writer(&mut self.line, &line).map_err(io::Error::from);
-        if let (Endpoint::Node(_), Endpoint::Node(_)) = (envelope.src, envelope.dest)
-            && let Some(describe) = self.describe
-            && let Some(description) = description::describe(describe, &envelope.body)
+        if let Some(describe) = self.describe
+            && let Some(description) = description::described(describe, envelope)
         {
             // Adding a field to `JournalLine` would be a breaking change, so append the field to the JSON text.
             self.line.pop();

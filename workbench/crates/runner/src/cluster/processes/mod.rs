@@ -52,6 +52,9 @@ const MAX_BACKLOG_BYTES: usize = 64 * 1024 * 1024;
 /// How long to wait for the nodes to exit after their stdin is closed.
 const EXIT_LIMIT: Duration = Duration::from_millis(500);
 
+/// How many times to wait that long, if a node spent most of each wait without a processor.
+const MAX_EXIT_WAITS: usize = 8;
+
 /// Nodes as child processes. They never outlive the workbench, even if it is killed.
 #[derive(Debug)]
 pub struct Processes {
@@ -383,6 +386,19 @@ impl Processes {
     pub(crate) async fn close_stdin(&mut self, is_running: impl Fn(usize) -> bool) {
         self.is_run_over.store(true, Ordering::Relaxed);
         self.nodes.iter_mut().for_each(NodeProcess::close_stdin);
+        // Start a new measurement.
+        self.starved(&is_running);
+        for _ in 0..MAX_EXIT_WAITS {
+            // On a busy machine, a node may not have had the time to log why one of its tasks died.
+            if self.wait_for_exits(&is_running).await || self.starved(&is_running) < EXIT_LIMIT / 2
+            {
+                return;
+            }
+        }
+    }
+
+    /// Waits for at most [`EXIT_LIMIT`]. Returns whether all running nodes have exited.
+    async fn wait_for_exits(&mut self, is_running: impl Fn(usize) -> bool) -> bool {
         let ended = async {
             for (_, process) in
                 self.nodes.iter_mut().enumerate().filter(|(node, _)| is_running(*node))
@@ -393,8 +409,8 @@ impl Processes {
         let discard = async { while self.events.recv().await.is_some() {} };
         tokio::select! {
             biased;
-            _ = within(EXIT_LIMIT, ended) => {}
-            () = discard => {}
+            ended = within(EXIT_LIMIT, ended) => ended.is_some(),
+            () = discard => true,
         }
     }
 

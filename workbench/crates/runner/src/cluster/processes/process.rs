@@ -150,7 +150,7 @@ pub fn describe(status: io::Result<ExitStatus>) -> String {
         Err(error) => return format!("was lost: {error}"),
     };
     match (status.code(), status.signal()) {
-        (Some(code), _) => format!("exited with status {code}"),
+        (Some(code), _) => failure::exited_with(code),
         (None, Some(signal)) => failure::killed_by(signal),
         (None, None) => format!("ended: {status}"),
     }

@@ -11,7 +11,7 @@ use tokio::task::JoinHandle;
 use super::inbox::Deliver;
 use super::inspector::Subject;
 use super::ports::{Ports, Wiring};
-use crate::cluster::{Backlogged, NodeEvent};
+use crate::cluster::{Backlogged, NodeEvent, failure};
 
 /// Where a node sends its output.
 pub type Outbox = Box<dyn Fn(Output) + Send + Sync>;
@@ -81,7 +81,7 @@ impl Drop for ExitGuard {
     fn drop(&mut self) {
         let Wiring { node, unread, .. } = &self.0.wiring;
         if !self.0.is_killed() {
-            unread.lock().push(NodeEvent::Ended { node: *node, how: "ended by itself".into() });
+            unread.lock().push(NodeEvent::Ended { node: *node, how: failure::ended() });
         }
     }
 }

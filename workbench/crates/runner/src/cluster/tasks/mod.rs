@@ -35,6 +35,7 @@ use world::network::{Disposition, Envelope};
 use world::random;
 use world::record::activity::{Activity, ActivityLog};
 use world::record::claims::ClaimLog;
+use world::record::invalid_output::InvalidOutputLog;
 use world::record::states::{MessageCopy, NodeTrack, StateLog};
 
 use self::event_queue::Reader;
@@ -64,6 +65,7 @@ pub struct Tasks {
     /// Set when the recording of node states starts.
     inspector: OnceLock<Arc<Mutex<Inspector>>>,
     pub(super) claims: Arc<Mutex<ClaimLog>>,
+    stdout: Arc<Mutex<InvalidOutputLog>>,
     /// Leftover `src` and `dest` strings from earlier messages. `deliver` reuses them to avoid allocating.
     spare_names: Vec<[String; 2]>,
 }
@@ -98,6 +100,7 @@ impl Tasks {
         let events = Reader::new(2 * max_messages_at_once(names));
         let (recorder, states) = (Recorder::default(), Recorder::default());
         let claims = Arc::<Mutex<ClaimLog>>::default();
+        let stdout = Arc::<Mutex<InvalidOutputLog>>::default();
         let mut nodes = vec![];
         for (index, name) in names.iter().enumerate() {
             let wiring = Wiring {
@@ -108,6 +111,7 @@ impl Tasks {
                 recorder: recorder.clone(),
                 states: states.clone(),
                 claims: claims.clone(),
+                stdout: stdout.clone(),
                 watchdog: watchdog.clone(),
                 uses: program.uses.clone(),
                 thread: std::thread::current().id(),
@@ -128,6 +132,7 @@ impl Tasks {
             states,
             inspector: OnceLock::new(),
             claims,
+            stdout,
             spare_names: vec![],
         })
     }
@@ -214,6 +219,19 @@ impl Tasks {
 
     pub(super) fn take_activity(&self, origin: Instant) -> Option<Vec<Activity>> {
         self.recorder.with(|log| log.take(origin))
+    }
+
+    pub(super) fn take_stdout(&self) -> InvalidOutputLog {
+        // In any other program, such as a test, the buffer may hold that program's own output.
+        if self.program.is_main {
+            system::flush_stdout();
+        }
+        std::mem::take(&mut self.stdout.lock())
+    }
+
+    /// Whether all nodes run in this process, and so share the statics of their libraries.
+    pub(super) fn share_a_process(&self) -> bool {
+        !self.program.has_processes
     }
 
     pub(super) fn separate_saves(&self) {

@@ -6,12 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use common::Host;
-use tokio::runtime::{Builder, Runtime};
+use tokio::runtime::Runtime;
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, advance};
 
 use super::incarnation::NodeFuture;
+use crate::system;
 
 /// How often a node gets a turn while it has background tasks. We have to poll, because tokio doesn't tell us when the
 /// node's next timer is due.
@@ -27,14 +28,12 @@ pub struct NodeRuntime {
 
 impl NodeRuntime {
     /// Creates a runtime whose first task is `node`.
-    pub fn new(host: Host, node: NodeFuture) -> io::Result<NodeRuntime> {
+    pub fn new(host: Host, node: NodeFuture, seed: u64) -> io::Result<NodeRuntime> {
         // When all tasks are waiting, tokio normally advances the clock to the next timer. We want the turn to end
         // instead, so the `on_thread_park` callback notifies the `turn` method, which then returns.
         let all_waiting = Arc::new(Notify::new());
         let on_park = all_waiting.clone();
-        let runtime = Builder::new_current_thread()
-            .enable_time()
-            .start_paused(true)
+        let runtime = system::paused_runtime(seed)
             .on_thread_park(move || on_park.notify_waiters())
             .build()?;
         let started = {

@@ -1,9 +1,9 @@
 //! Runs a simulated node on its own tokio runtime, so that killing or pausing the node stops all of its tasks.
 //!
 //! Normally, all nodes share the simulation's runtime, and `Host` wraps each task so that it can be paused. But a
-//! library may call `tokio::spawn` directly, and tokio has no hook that would tell us which node such a task belongs
-//! to. If the node has its own runtime, every task in that runtime belongs to the node. In the simulation, a proxy task
-//! represents the node. The node's runtime runs only when the proxy gives it a turn:
+//! library may call `tokio::spawn` directly, and tokio has no stable hook that would tell us which node such a task
+//! belongs to. If the node has its own runtime, every task in that runtime belongs to the node. In the simulation, a
+//! proxy task represents the node. The node's runtime runs only when the proxy gives it a turn:
 //!
 //! ```text
 //! fault    the proxy       the node's runtime
@@ -29,6 +29,7 @@ pub fn start(
     (deliver, node): (Deliver, NodeFuture),
     ports: Arc<Ports>,
     host: Host,
+    seed: u64,
 ) -> (Deliver, NodeFuture) {
     let has_input = Arc::new(Notify::new());
     let on_input = has_input.clone();
@@ -38,7 +39,7 @@ pub fn start(
     };
     let (index, watchdog) = (ports.wiring.node, ports.wiring.watchdog.clone());
     let proxy = async move {
-        let mut runtime = match NodeRuntime::new(host, node) {
+        let mut runtime = match NodeRuntime::new(host, node, seed) {
             Ok(runtime) => runtime,
             Err(source) => {
                 let doing = "start a runtime for a simulated node".into();
@@ -47,10 +48,12 @@ pub fn start(
         };
         let started = Instant::now();
         loop {
-            let (age, watchdog, ports) = (started.elapsed(), watchdog.clone(), ports.clone());
+            let (age, ports) = (started.elapsed(), ports.clone());
             let turn = system::outside_runtime(move || {
+                // Borrow the watchdog: cloning it for every turn would be a noticeable part of the turn's cost.
+                let watchdog = &ports.wiring.watchdog;
                 watchdog.working(index, || system::as_node(index, || runtime.turn(age, || ())));
-                ports.log_stderr();
+                ports.log_streams();
                 runtime
             });
             runtime = match turn.await {

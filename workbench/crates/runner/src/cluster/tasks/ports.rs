@@ -10,9 +10,11 @@ use std::thread::{self, ThreadId};
 use common::{Host, Message, Mutex, Output, Storage, excerpt};
 use tokio::runtime::{EnterGuard, Handle};
 use tokio::time::{Instant, sleep_until};
+use world::endpoint::Endpoint;
 use world::error::Error;
 use world::record::activity::{ActivityKind, ActivityLog, Detail, TORN_LOAD, without_colours};
 use world::record::claims::{Claim, ClaimLog};
+use world::record::invalid_output::InvalidOutputLog;
 use world::record::states::{StateKind, StateLog};
 use world::text::wrap;
 
@@ -20,14 +22,18 @@ use super::disk::SimulatedDisk;
 use super::event_queue::NodeEventQueue;
 use super::node_log::NodeLog;
 use super::recorder::Recorder;
-use crate::cluster::NodeEvent;
 use crate::cluster::watchdog::Watchdog;
-use crate::system::{self, Use, Uses};
+use crate::cluster::{NodeEvent, failure};
+use crate::system::{self, Stream, Use, Uses};
 
 /// The advice to show when a paused node sends a message or writes to its disk.
 const CANNOT_PAUSE: &str = "A simulated pause cannot stop a thread. It stops the tasks from tokio::spawn only if the server \
                             already starts one in a short trial before the run. Use node.spawn, or use `make run`, \
-                            which pauses whole processes.";
+                            which pauses whole processes. If a library starts its tasks later, add this line to \
+                            Handler::start: tokio::spawn(std::future::pending::<()>());";
+
+/// Why a line that a simulated node has written to stdout is invalid.
+const NOT_FOR_STDOUT: &str = "stdout is only for messages: use eprintln!";
 
 /// How many claims can be held back during a pause or a disk sync. Further claims are dropped.
 const MAX_HELD_CLAIMS: usize = 100_000;
@@ -43,6 +49,9 @@ pub struct Wiring {
     pub recorder: Recorder<ActivityLog>,
     pub states: Recorder<StateLog>,
     pub claims: Arc<Mutex<ClaimLog>>,
+    /// The lines that the nodes have written to stdout. They bypass the event queue, so that adding a `println!` can't
+    /// change a run.
+    pub stdout: Arc<Mutex<InvalidOutputLog>>,
     pub watchdog: Watchdog,
     pub uses: Uses,
     /// The thread of the simulation.
@@ -132,7 +141,7 @@ impl Ports {
             self.has_run.store(true, Ordering::Relaxed);
             system::set_current_node(is_running.then_some(self.wiring.node));
             if !is_running {
-                self.log_stderr();
+                self.log_streams();
             }
             if self.wiring.finds_stray_tasks {
                 // Tasks started with `tokio::spawn` are "strays": tokio knows about them, but `spawn_count` doesn't. No
@@ -152,20 +161,33 @@ impl Ports {
         self.wiring.has_own_runtime.then(|| self.runtime.enter())
     }
 
-    /// Call this before any I/O. It logs pending stderr text first, so that events are recorded in the right order.
+    /// Call this before any I/O. It logs pending text first, so that events are recorded in the right order.
     fn start_io(&self) -> Option<EnterGuard<'_>> {
-        self.log_stderr();
+        self.log_streams();
         self.enter()
     }
 
-    /// Logs what the node has written to stderr since its last output.
-    pub fn log_stderr(&self) {
-        system::take_stderr(|line| {
+    /// Logs what the node has written to stdout and stderr since its last output.
+    pub fn log_streams(&self) {
+        system::take_lines(|stream, line| {
             if !self.is_killed() {
                 let _entered = self.enter();
-                self.log(line);
+                match stream {
+                    Stream::Stdout => self.note_stdout(line),
+                    Stream::Stderr => self.log(line),
+                }
             }
         });
+    }
+
+    /// Records a line of stdout as invalid output. The line is logged too, because its author wants to read it.
+    pub fn note_stdout(&self, line: &str) {
+        let (node, quote) =
+            (Endpoint::Node(self.wiring.node), excerpt(without_colours(line.as_bytes())));
+        self.wiring.stdout.lock().add(node, Instant::now(), NOT_FOR_STDOUT.into(), quote);
+        let line = format!("stdout: {line}");
+        self.keep(&line);
+        self.record(|detail| detail.logged(line.as_bytes()));
     }
 
     /// Ends the run without a verdict if the node acts while paused, because the simulated pause has then failed.
@@ -207,14 +229,21 @@ impl Ports {
         }
     }
 
-    fn log(&self, line: &str) {
+    fn keep(&self, line: &str) {
         self.wiring.log.keep(line);
         self.wiring.states.with(|log| {
             let plain = without_colours(line.as_bytes());
             log.add_line(self.wiring.node, &String::from_utf8_lossy(&plain));
         });
+    }
+
+    fn log(&self, line: &str) {
+        self.keep(line);
         if line.contains(" panicked at ") {
             system::note_panic();
+        }
+        if failure::unreadable_reply(line).is_some() {
+            system::note_unreadable_reply();
         }
         match Claim::parse(&without_colours(line.as_bytes())) {
             Ok(None) => self.record(|detail| detail.logged(line.as_bytes())),

@@ -1,11 +1,12 @@
 //! The code of a simulated node, and the three ways to run it: as a task, on its own runtime or in a separate process.
 
 use std::future::poll_fn;
+use std::panic::resume_unwind;
 use std::process::ExitCode;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Once};
 
-use common::{Handler, serve_polling};
+use common::{Handler, catch_panic, serve_polling};
 use world::record::description::Describe;
 
 use super::inbox::{self, Inbox};
@@ -14,6 +15,7 @@ use super::inspector::Inspection;
 use super::ports::Wiring;
 use super::server_type::ServerType;
 use super::{own_process, own_runtime};
+use crate::console::print_stderr;
 use crate::system::{self, Use, Uses};
 
 /// The code of a simulated node. It turns an inbox, an outbox and a seed into a future that runs the node.
@@ -24,7 +26,7 @@ pub struct Program {
     /// because closures are allowed to share state.
     pub(crate) server: Option<Arc<ServerType>>,
     /// Whether this executable can start a copy of itself to run a single node. This is false in a test binary.
-    is_main: bool,
+    pub(super) is_main: bool,
     /// Whether each incarnation of a node (from a start to the next kill) runs in a separate process.
     pub(crate) has_processes: bool,
     /// Whether each incarnation of a node has its own tokio runtime.
@@ -49,7 +51,7 @@ impl Program {
         Program {
             uses: server.uses.clone(),
             server: Some(server),
-            describe: Some(H::describe),
+            describe: Some(|body| report_first_panic(H::describe, body)),
             ..program
         }
     }
@@ -160,9 +162,23 @@ impl Program {
             }
             let outbox = ports.clone();
             let node = (self.start)(Box::new(move |output| outbox.put(output)), seed);
-            if self.has_runtimes { own_runtime::start(node, ports, host) } else { node }
+            if self.has_runtimes { own_runtime::start(node, ports, host, seed) } else { node }
         })
     }
+}
+
+/// Calls a server's `describe`. It may panic for every message of a run, so only the first panic is printed.
+fn report_first_panic(describe: Describe, body: &str) -> Option<serde_json::Value> {
+    static FIRST: Once = Once::new();
+    catch_panic(|| describe(body)).unwrap_or_else(|panic| {
+        FIRST.call_once(|| {
+            print_stderr(&format!(
+                "Handler::describe {panic}\nSuch messages are shown as they were sent."
+            ));
+        });
+        // Unlike `panic!`, this prints nothing.
+        resume_unwind(Box::new(panic.message))
+    })
 }
 
 fn counted(mut node: NodeFuture, turns: Arc<AtomicU64>) -> NodeFuture {

@@ -205,7 +205,8 @@ impl<'a> EventLoop<'a> {
         // not be too low in a run that has very few operations.
         let operations = operations.max(plan.end().since(Time::ZERO).as_secs());
         let message_limits =
-            MessageLimits::new(&settings.nodes, settings.session.workers as u64, operations);
+            MessageLimits::new(&settings.nodes, settings.session.workers as u64, operations)
+                .described_by(cluster.describe());
         let mut network = Network::new(settings.conditions, plan.take_faults(), seed);
         if let Some(delays) = &plan.delays {
             network.track_delays(delays);

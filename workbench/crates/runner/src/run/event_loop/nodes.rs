@@ -3,11 +3,22 @@
 use common::excerpt;
 use world::endpoint::Endpoint;
 use world::error::Error;
+use world::text::wrap;
 
 use super::EventLoop;
 use crate::cluster::recent_lines::Pending;
 use crate::cluster::{Cluster, NodeEvent, failure};
 use crate::console::Phase;
+
+const ONE_LOGGER: &str = "Simulated nodes share one process, which can have only one logger. Call try_init() instead \
+                          of init(), and ignore its error.";
+
+/// Whether a log line is the panic with which `log` or `tracing` rejects a second logger.
+fn is_second_logger(line: &str) -> bool {
+    let names =
+        ["SetLoggerError", "SetGlobalDefaultError", "logger initialized", "global subscriber"];
+    line.contains(" panicked at ") && names.iter().any(|name| line.contains(name))
+}
 
 impl EventLoop<'_> {
     pub(super) fn handle_node_event(&mut self, event: NodeEvent) {
@@ -90,7 +101,7 @@ impl EventLoop<'_> {
     /// The current time, as in `3.200 s into the run`.
     pub(super) fn when(&self) -> String {
         match self.status.phase {
-            Phase::SetUp => "during set-up".into(),
+            Phase::SetUp => failure::during_set_up(),
             _ => failure::into_the_run(self.now()),
         }
     }
@@ -135,6 +146,10 @@ impl EventLoop<'_> {
             what += &format!("\n\n{}", note.trim_end());
         }
         let recent_output = self.cluster.recent_output(node);
+        let mut logged = recent_output.iter().flat_map(|(_, lines)| lines);
+        if self.cluster.shares_a_process() && logged.any(|line| is_second_logger(line)) {
+            what += &format!("\n\n{}", wrap("", "", ONE_LOGGER).trim_end());
+        }
         let node = self.settings.nodes[node].to_owned();
         self.failure = Some(Error::Node { node, what, recent_output });
     }

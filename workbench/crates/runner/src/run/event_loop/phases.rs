@@ -188,6 +188,7 @@ impl EventLoop<'_> {
         let now = self.moment;
         let activity = self.cluster.take_activity(self.origin);
         let states = self.cluster.take_states(self.origin);
+        self.invalid_output.append(self.cluster.take_stdout());
         self.record_unread_clocks();
         let (claims, mut interruption) = (self.cluster.claims(), Ok(()));
         if let (Cluster::Processes(processes), false) = (&mut self.cluster, is_interrupted) {

@@ -14,6 +14,7 @@ use world::text::wrap;
 use world::time::Time;
 
 use super::EventLoop;
+use crate::run::reply::is_reply;
 
 /// The latest restart of a process.
 #[derive(Debug, Clone, Copy)]
@@ -50,7 +51,7 @@ impl EventLoop<'_> {
     pub(super) fn note_departure(&mut self, node: usize, dest: Endpoint, body: &RawValue) {
         if !self.nodes[node].has_contacted_peer && self.has_topology() {
             self.nodes[node].has_contacted_peer =
-                matches!(dest, Endpoint::Node(_)) && !body.get().contains("\"in_reply_to\"");
+                matches!(dest, Endpoint::Node(_)) && !is_reply(body.get());
         }
     }
 

@@ -13,7 +13,7 @@ use common::{Host, Mutex, Output, Storage};
 use super::turns::{self, NodeAction, Startup, SystemEffects, Turn, packed, unpacked};
 use crate::cluster::tasks::incarnation::StartNode;
 use crate::cluster::tasks::node_runtime::NodeRuntime;
-use crate::system::{self, ClockState, Use, Uses};
+use crate::system::{self, ClockState, Stream, Use, Uses};
 
 /// Runs a node until either the node or the simulation ends. Stdin is a socket to the simulation.
 pub fn live(start: &StartNode) -> io::Result<()> {
@@ -35,7 +35,7 @@ pub fn live(start: &StartNode) -> io::Result<()> {
     let outbox = port.clone();
     let (deliver, node) = start(Box::new(move |output| outbox.put(output)), seed);
     let (host, mut shown) = (Host::new(port.clone(), restarts), String::new());
-    let runtime = NodeRuntime::new(host.clone(), node)?;
+    let runtime = NodeRuntime::new(host.clone(), node, seed)?;
     while !runtime.has_ended() {
         let Turn { age, clocks, arrived } = turns::read(&mut simulation)?;
         let arrived: Vec<_> = arrived.into_iter().map(unpacked).collect::<io::Result<_>>()?;
@@ -43,6 +43,7 @@ pub fn live(start: &StartNode) -> io::Result<()> {
         // `deliver` can't fail. These messages fitted in the parent process's inbox, and our inbox is empty and has
         // the same capacity.
         runtime.turn(age, || arrived.into_iter().for_each(|message| _ = deliver(message)));
+        system::flush_stdout();
         if is_shown
             && let Some(json) = runtime.enter(|| intercept::suspended(|| host.show()))
             && json != shown
@@ -94,7 +95,13 @@ struct Port {
 impl Port {
     fn send(&self, action: &NodeAction) -> io::Result<()> {
         let actions = &mut *self.actions.lock();
-        system::take_stderr(|line| _ = turns::write(actions, &NodeAction::Logged(line.into())));
+        system::take_lines(|stream, line| {
+            let written = match stream {
+                Stream::Stdout => NodeAction::Printed(line.into()),
+                Stream::Stderr => NodeAction::Logged(line.into()),
+            };
+            let _ = turns::write(actions, &written);
+        });
         turns::write(actions, action)
     }
 

@@ -129,6 +129,7 @@ impl OwnProcess {
             match turns::read(&mut self.actions)? {
                 NodeAction::Sent(message) => ports.put(Output::Message(unpacked(message)?)),
                 NodeAction::Logged(line) => ports.put(Output::Log(line)),
+                NodeAction::Printed(line) => ports.note_stdout(&line),
                 NodeAction::Loaded => drop(disk.read()?),
                 NodeAction::Saved(bytes) => disk.save(bytes)?,
                 NodeAction::Wrote(bytes) => disk.write(bytes)?,

@@ -37,6 +37,8 @@ pub struct Turn {
 pub enum NodeAction {
     Sent(Message<String>),
     Logged(String),
+    /// The node has written this line to stdout.
+    Printed(String),
     Loaded,
     Saved(Vec<u8>),
     Wrote(Vec<u8>),
