@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use workbench::lab::{Experiment, LabRun};
 use workbench::options::Options;
-use workbench::shrink::shrink;
+use workbench::shrink::{shrink, story};
 use workbench::simulation::JudgedRun;
 use workbench::sweep::judge_seed;
 use world::checker::Verdict;
@@ -64,7 +64,10 @@ impl<const REACHES_SPARES: bool> Handler for Reconfigured<REACHES_SPARES> {
                 }
                 json!({"type": "generate_ok", "id": node.random_range(0..1_u64 << 53)})
             }
-            Request::Reconfigure => json!({"type": "reconfigure_ok"}),
+            Request::Reconfigure => {
+                node.log("commits the change");
+                json!({"type": "reconfigure_ok"})
+            }
         })
     }
 }
@@ -254,4 +257,17 @@ fn flags_that_rule_out_a_change_are_rejected() {
         let error = rejection(&format!("-w unique-ids --node-count 3 {flags}"));
         assert!(error.contains(why), "{flags}: {error}");
     }
+}
+
+#[test]
+fn a_story_shows_an_acknowledgement_after_the_commit_that_caused_it() {
+    let run = run_scenario::<Reconfigured<true>>(
+        "workload = 'g-set'\nnode-count = 3\ninitial-members = 2
+        steps = [{ at = 1, reconfigure = 'n2', node = 'n1', grace-period = 0 }]",
+    );
+    let story = story(&run.whole_window(), &run.recording.history);
+    let events = ["n1 is asked", "n1 logs: commits", "n1 acknowledges change 1", "destroyed"];
+    let positions =
+        events.map(|event| story.find(event).unwrap_or_else(|| panic!("{event}: {story}")));
+    assert!(positions.is_sorted(), "{story}");
 }

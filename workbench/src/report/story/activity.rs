@@ -14,6 +14,7 @@ use super::fold::FoldRules;
 use super::line::{Importance, Line, Rank, Style};
 use super::operations::is_request;
 use super::quote::{Quoter, unquoted};
+use super::reconfigurations::acknowledgement_at;
 use crate::output::run_info::RunInfo;
 use crate::report::message_window::{Message, MessageWindow};
 use crate::run::rejections::Rejection;
@@ -33,10 +34,15 @@ pub fn positions(message_window: &MessageWindow) -> impl Fn(&Activity) -> (Time,
         causes.filter_map(|message| Some((message.id, message.delivered()?))).collect();
     move |entry| {
         let cause = entry.last_message.filter(|id| arrivals.get(id) == Some(&entry.time));
-        let killed = info.kills(entry.node).nth(entry.incarnation).map(|kill| kill.from);
+        let kill =
+            info.kills(entry.node).nth(entry.incarnation).filter(|kill| kill.from <= entry.time);
+        // A destruction at the instant of an acknowledgement is listed after it, and so after the node's activity.
+        let killed = kill.filter(|kill| {
+            !kill.is_destruction() || acknowledgement_at(messages, kill.from).is_none()
+        });
         // The story lists a kill at its planned time, but the node keeps running until the next whole millisecond. Move
         // any activity in that gap to just before the kill.
-        match (killed.filter(|killed| *killed <= entry.time), cause) {
+        match (killed.map(|kill| kill.from), cause) {
             (Some(killed), _) => (killed, Rank::BeforeFaults),
             (None, Some(id)) => (entry.time, Rank::Message(id)),
             (None, None) => (entry.time, Rank::BeforeOperations),

@@ -10,8 +10,7 @@ use world::record::activity::{Activity, ActivityKind, observes_disks};
 use world::record::clocks::clock_changes;
 use world::record::history::History;
 use world::record::holds;
-use world::record::membership;
-use world::record::outages::changes;
+use world::record::outages::{Outage, changes};
 use world::record::partitions::PartitionRecord;
 use world::text::{counted, cut};
 use world::time::Time;
@@ -26,7 +25,7 @@ use super::interruptions::Interruptions;
 use super::line::{Importance, Line, Rank, Style, row};
 use super::messages::{self, MAX_MESSAGES};
 use super::period::ShownPeriod;
-use super::{claims, exchanges, logs, operations};
+use super::{claims, exchanges, logs, operations, reconfigurations};
 use crate::output::plan_source::PlanSource;
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::report::causality::CausalPast;
@@ -188,7 +187,7 @@ impl<'a> Source<'a> {
                 (folding, end_of_failure(info, history), MAX_FOLDED_LINES, Importance::Notable)
             }
         };
-        let mut lines = faults(info, history, style);
+        let mut lines = faults(message_window, history, style);
         self.interruptions.make_essential(&mut lines);
         // At the lowest level of detail, make room for the writes to the service, which matter more than operations.
         let is_crowded = detail == Some(CallDetail::AppliedWrites);
@@ -322,11 +321,10 @@ fn sides_or_links(
 }
 
 /// The lines for partitions, outages, disk damage from kills, clock faults, held messages and membership changes.
-fn faults(
-    info @ RunInfo { nodes, outages, .. }: &RunInfo,
-    history: &History,
-    style: Style,
-) -> Vec<Line> {
+fn faults(message_window: &MessageWindow, history: &History, style: Style) -> Vec<Line> {
+    let info @ RunInfo { nodes, outages, .. } = &message_window.info;
+    let line =
+        |(time, text): (Time, String)| Line::notable(time, Rank::Fault, cut(text, MAX_FAULT_CHARS));
     let mut faults = vec![];
     for partition @ PartitionRecord { from, until, .. } in info.cutting_partitions() {
         let is_replaced = |until: &Time| info.cutting_partitions().any(|next| next.from == *until);
@@ -335,16 +333,32 @@ fn faults(
         faults.extend(until.map(|until| (until, "the network heals".to_owned())));
     }
     faults.extend(holds::changes(history));
-    faults.extend(membership::changes(history));
-    faults.extend(changes(outages));
+    let mut lines: Vec<Line> = faults.drain(..).map(line).collect();
+    let members = reconfigurations::lines(message_window, history);
+    let (destructions, others): (Vec<_>, Vec<_>) =
+        outages.iter().cloned().partition(Outage::is_destruction);
+    // Without a grace period, a node is destroyed at the instant of the acknowledgement that removes it.
+    let destructions: Vec<Line> = changes(&destructions)
+        .into_iter()
+        .map(line)
+        .map(|destruction| {
+            let causes = members.iter().filter(|cause| cause.time == destruction.time);
+            Line {
+                rank: causes.map(|cause| cause.rank).max().unwrap_or(Rank::Fault),
+                ..destruction
+            }
+        })
+        .collect();
+    lines.extend(
+        members.into_iter().map(|line| Line { text: cut(line.text, MAX_FAULT_CHARS), ..line }),
+    );
+    faults.extend(changes(&others));
     faults.extend(outages.iter().filter(|outage| !outage.is_destruction()).filter_map(|outage| {
         Some((outage.from, format!("{}'s disk {}", outage.node, outage.disk.as_ref()?)))
     }));
     faults
         .extend(clock_changes(history).into_iter().map(|change| (change.at(), change.in_words())));
-    let line =
-        |(time, text): (Time, String)| Line::notable(time, Rank::Fault, cut(text, MAX_FAULT_CHARS));
-    faults.into_iter().map(line).collect()
+    lines.into_iter().chain(faults.into_iter().map(line)).chain(destructions).collect()
 }
 
 fn crash_line(info: &RunInfo) -> Option<Line> {

@@ -27,6 +27,7 @@ mod messages;
 mod operations;
 mod period;
 mod quote;
+mod reconfigurations;
 mod stored;
 
 pub(crate) use activity::disk_notes;

@@ -32,17 +32,29 @@ pub fn lines(
     let mut lines: Vec<Line> = vec![];
     // Repeated operations share one line. This map holds the index of that line, and the times of the repeats.
     let mut repeats = BTreeMap::<(bool, String), (usize, Vec<Time>)>::new();
-    let mut requests: Vec<&Message> = message_window.messages.iter().collect();
-    requests.retain(|message| message.src.is_client());
+    let (mut requests, mut first_server_message) = (Requests::new(), BTreeMap::new());
+    for message in &message_window.messages {
+        if message.src.is_client() {
+            requests.entry((message.sent, message.dest)).or_default().push(message);
+        } else if message.is_between_servers() {
+            let first = first_server_message.entry(message.sent).or_insert(message.id);
+            *first = message.id.min(*first);
+        }
+    }
     for (operation, invoked, completed) in history.pairs() {
         let Some(importance) = importance(invoked) else { continue };
         let mut request = quoter.quote(&words(invoked));
         if !request.starts_with(invoked.f) {
             request = format!("{} {request}", invoked.f);
         }
+        let sent = take_request(&mut requests, operation.node, invoked);
+        // Keep the journal's order if a server has already sent a message at this instant.
+        let first_id = first_server_message.get(&invoked.time);
+        let is_late = |sent: &&Message| first_id.is_some_and(|first| *first < sent.id);
+        let rank = sent.filter(is_late).map_or(Rank::Operation, |sent| Rank::Message(sent.id));
         if request.trim() == invoked.f {
-            let content = take_request(&mut requests, operation.node, invoked)
-                .and_then(|body| workload.content(&Fields::read(body).ok()?));
+            let content =
+                sent.and_then(|sent| workload.content(&Fields::read(sent.body.get()).ok()?));
             request
                 .extend(content.map(|content| format!(" {}", quoter.quote(&content.to_string()))));
         }
@@ -78,7 +90,7 @@ pub fn lines(
                 lines[*index].importance = lines[*index].importance.max(importance);
                 times.push(invoked.time);
             }
-            _ => lines.push(Line { importance, ..Line::new(invoked.time, Rank::Operation, text) }),
+            _ => lines.push(Line { importance, ..Line::new(invoked.time, rank, text) }),
         }
     }
     for ((is_final, _), (index, times)) in repeats {
@@ -104,18 +116,19 @@ fn describe(failure: &Failure, kind: Kind, f: &str) -> String {
     cut(failure.in_words(), MAX_ERROR_CHARS) + effect
 }
 
-/// Removes an operation's request from `requests`, and returns its body. The body has details that the history omits,
-/// such as the offsets from which a client polls.
+/// The clients' requests, by their time and their receiver.
+type Requests<'a> = BTreeMap<(Time, Endpoint), Vec<&'a Message>>;
+
+/// Removes an operation's request from `requests`, and returns it. Its body has details that the history omits, such as
+/// the offsets from which a client polls.
 fn take_request<'a>(
-    requests: &mut Vec<&'a Message>,
+    requests: &mut Requests<'a>,
     node: usize,
     invoked: &Event,
-) -> Option<&'a str> {
-    let index = requests.iter().position(|message| {
-        let is_then = message.sent == invoked.time && message.dest == Endpoint::Node(node);
-        is_then && is_request(message, invoked.f)
-    });
-    index.map(|index| requests.remove(index).body.get())
+) -> Option<&'a Message> {
+    let sent_then = requests.get_mut(&(invoked.time, Endpoint::Node(node)))?;
+    let index = sent_then.iter().position(|message| is_request(message, invoked.f))?;
+    Some(sent_then.remove(index))
 }
 
 pub fn is_request(message: &Message, kind: &str) -> bool {
