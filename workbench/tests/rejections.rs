@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use workbench::options::Options;
 use workbench::shrink::shrink;
 use workbench::simulation::{JudgedRun, judge_run};
+use workbench::sweep::judge_seed;
 
 const WRONG_FIELD: u8 = 0;
 const UNKNOWN_TYPE: u8 = 1;
@@ -18,6 +19,8 @@ const NOT_AN_OBJECT: u8 = 3;
 const WRONG_FIELD_IN_AN_RPC: u8 = 4;
 /// Also forwards each value correctly.
 const HARMLESS: u8 = 5;
+/// Forwards each value correctly, but expects the wrong type of reply.
+const WRONG_REPLY_TYPE: u8 = 6;
 
 /// Forwards broadcast values in a form that its peers can't use.
 struct Server<const BUG: u8> {
@@ -67,11 +70,15 @@ impl<const BUG: u8> Server<BUG> {
             UNKNOWN_TYPE => json!({"type": "gosip", "value": value}),
             NO_TYPE => json!({"value": value}),
             NOT_AN_OBJECT => json!([value]),
+            WRONG_REPLY_TYPE => json!({"type": "gossip", "value": value}),
             _ => json!({"type": "gossip", "value": value.to_string()}),
         };
         match BUG {
             WRONG_FIELD_IN_AN_RPC => {
                 let _ = self.node.rpc::<Value>(peer, &body, Duration::from_secs(1)).await;
+            }
+            WRONG_REPLY_TYPE => {
+                let _ = self.node.rpc::<()>(peer, &body, Duration::from_secs(1)).await;
             }
             _ => self.node.send(peer, &body),
         }
@@ -129,4 +136,16 @@ fn a_valid_run_shows_no_rejections() {
         summary.contains("Everything looks good") && !summary.contains("Rejected"),
         "{summary}"
     );
+}
+
+#[test]
+fn an_unreadable_reply_is_reported_even_in_a_valid_run() {
+    let program = Program::of::<Server<WRONG_REPLY_TYPE>>();
+    let summary = on_one_line(&run(&program).printed());
+    assert!(summary.contains("Rejected n0 could not deserialise a reply from n1: "), "{summary}");
+    assert!(
+        summary.contains("expected unit") && summary.contains("Everything looks good"),
+        "{summary}"
+    );
+    assert_eq!(judge_seed(&program, &options(), 1).findings, ["unreadable-replies"]);
 }

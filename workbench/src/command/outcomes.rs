@@ -7,6 +7,7 @@ use clap::Args;
 use runner::cluster::tasks::Program;
 use world::error::Error;
 
+use super::jobs::Jobs;
 use super::own_stdout::OwnStdout;
 use crate::options::Options;
 use crate::sweep::{Next, Nodes, Sweep};
@@ -20,13 +21,16 @@ pub(super) struct OutcomesArguments {
     seeds: u64,
 
     #[command(flatten)]
+    jobs: Jobs,
+
+    #[command(flatten)]
     options: Options,
 }
 
 impl OutcomesArguments {
     /// Judges every seed, and prints each outcome as a line of JSON, in seed order.
     pub fn run(&self, program: &Program) -> Result<u8, Error> {
-        print_outcomes(&Nodes::Simulated(program.clone()), &self.options, self.seeds)
+        print_outcomes(&Nodes::Simulated(program.clone()), &self.options, self.seeds, self.jobs)
     }
 }
 
@@ -34,13 +38,18 @@ impl OutcomesArguments {
 /// real processes is printed as soon as it ends, so that a long run doesn't delay the report of a failure.
 ///
 /// A signal such as Ctrl-C ends this process at once. Separate cleanup processes then kill any nodes that still run.
-pub(super) fn print_outcomes(nodes: &Nodes, options: &Options, count: u64) -> Result<u8, Error> {
+pub(super) fn print_outcomes(
+    nodes: &Nodes,
+    options: &Options,
+    count: u64,
+    jobs: Jobs,
+) -> Result<u8, Error> {
     let stdout = OwnStdout::take()?;
     if let Some(pool) = nodes.pool() {
         pool.check_start(options, || false)?;
     }
     let seeds = options.seeds(count);
-    let sweep = Sweep::of_nodes(nodes, options, seeds.clone(), None)?;
+    let sweep = Sweep::of_nodes(nodes, options, seeds.clone(), jobs.limit())?;
     match nodes {
         Nodes::Simulated(_) => {
             let mut sweep = sweep.in_order(seeds.start);

@@ -1,5 +1,6 @@
-//! Reserves stdout for the workbench. Debug output from simulated servers is useful in a single run. In a sweep,
-//! though, it would bury the results, or corrupt the output that another program parses.
+//! Reserves stdout for the workbench. The simulation intercepts most of what its servers print, but not on every
+//! platform, and not from threads. In a sweep, that output would bury the results, or corrupt the output that another
+//! program parses.
 
 use std::fs::File;
 use std::io::{self, Write};

@@ -76,6 +76,6 @@ impl ProcessOutcomesArguments {
     /// Judges every seed, and prints each outcome as a line of JSON.
     pub fn run(self) -> Result<u8, Error> {
         let (nodes, options) = self.sweep.prepare()?;
-        print_outcomes(&nodes, &options, self.sweep.seeds())
+        print_outcomes(&nodes, &options, self.sweep.seeds(), self.sweep.limits.jobs)
     }
 }

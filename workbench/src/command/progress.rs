@@ -18,7 +18,7 @@ use world::text::{counted, truncate, wrap};
 
 use super::status_line::StatusLine;
 use super::subprocess::runtime::until_ctrl_c;
-use super::subprocess::stage_program::{EXAMPLES, StageProgram};
+use super::subprocess::stage_program::{EXAMPLES, StageProgram, stage_crate};
 use crate::challenge::{Challenge, read_challenges, read_flags, stages_for, watch_command};
 use crate::options::words::has;
 
@@ -119,7 +119,7 @@ impl ProgressArguments {
             let mut label = Some(challenge.name.as_str());
             for stage in own.iter().filter(|stage| stage.workload() == challenge.workload()) {
                 let stage = stage.name.as_str();
-                let simulate = self.programs.join(simulation_of(stage));
+                let simulate = self.programs.join(simulation_of(&stage_crate(stage).package));
                 let program = StageProgram { stage: stage.to_owned(), simulate };
                 if !compiles.contains_key(stage) {
                     progress.set(format!("building {stage}"));

@@ -11,6 +11,7 @@ use world::error::Error;
 use world::text::counted;
 
 use super::background::{Interrupt, POLL};
+use super::jobs::Jobs;
 use super::node_program::{DrawByDefault, NodeProgram, check_for_processes};
 use super::shrinking::{RUN_AGAIN, Shrinking, scenario_command};
 use super::single_run::conclude::{conclude_with, print_what_is_left};
@@ -37,6 +38,9 @@ pub struct ProcessShrinkArguments {
     program: NodeProgram,
 
     #[command(flatten)]
+    jobs: Jobs,
+
+    #[command(flatten)]
     draw: DrawByDefault,
 
     #[command(flatten)]
@@ -48,22 +52,24 @@ impl ProcessShrinkArguments {
     ///
     /// Returns an error if no failing run is found.
     pub fn run(self) -> Result<u8, Error> {
-        let (options, program) = (self.options(), self.program);
+        let (options, program, jobs) = (self.options(), self.program, self.jobs.limit());
         check_for_processes(&options)?;
         options.check_sweep()?;
         options.without_effect().iter().for_each(|note| print_stderr(note));
         let mut interrupt = Interrupt::of_process()?;
         let pool = ProcessPool::new(program.command());
+        jobs.inspect(|jobs| pool.limit(*jobs));
         pool.check_start(&options, || interrupt.is_requested())?;
         let (seed, failing) = match options.seed {
             Some(seed) => (seed, None),
-            None => {
-                first_failing(&pool, &options, &mut interrupt).map(|run| (run.seed, Some(run)))?
-            }
+            None => first_failing(&pool, &options, jobs, &mut interrupt)
+                .map(|run| (run.seed, Some(run)))?,
         };
 
         let introduction = options.for_seed(seed).introduction();
-        print_stderr(&format!("{introduction}, seed {seed}: shrinking, with many runs at once"));
+        let runs =
+            jobs.map_or("many runs".to_owned(), |jobs| format!("at most {}", counted(jobs, "run")));
+        print_stderr(&format!("{introduction}, seed {seed}: shrinking, with {runs} at once"));
         let start = Instant::now();
         let shrinking = Shrinking::of_processes(&pool, &options, seed, failing)?;
         let confirmed: Confirmed<ProcessRun> = shrinking.finish(&mut interrupt)?;
@@ -83,11 +89,12 @@ impl ProcessShrinkArguments {
 fn first_failing(
     pool: &ProcessPool,
     options: &Options,
+    jobs: Option<usize>,
     interrupt: &mut Interrupt,
 ) -> Result<ProcessRun, Error> {
     print_stderr(&format!("{}: looking for a seed that fails", options.introduction()));
     let sweep =
-        Sweep::of_nodes(&Nodes::Processes(pool.clone()), options, options.seeds(SEEDS), None)?;
+        Sweep::of_nodes(&Nodes::Processes(pool.clone()), options, options.seeds(SEEDS), jobs)?;
     let status = StatusLine::counting(SEEDS, false);
     let (mut judged, mut undecided) = (0, 0);
     while !interrupt.is_requested() {

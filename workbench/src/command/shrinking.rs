@@ -17,6 +17,7 @@ use world::text::{counted, quoted};
 
 use super::background::{Background, Interrupt, POLL};
 use super::status_line::StatusLine;
+use super::subprocess::stage_program::stage_crate;
 use crate::options::Options;
 use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::shrink::parallel::{Confirmed, Progress, shrink_processes};
@@ -200,17 +201,17 @@ pub(super) fn make_scenario_command(
     let make = Invocation::read(options.reproduce_with.as_deref()?)?;
     let goal = match node {
         None => Goal::Simulate,
-        // `make run BIN=…` can't run a custom workload's scenario. It needs the challenge's name to find the workload,
-        // and a scenario doesn't record that name.
-        Some(_)
-            if options.added().custom_workload.is_some() && make.get(Variable::Bin).is_some() =>
-        {
-            return None;
-        }
         Some(node) if node.arguments.is_empty() => Goal::Run,
         Some(_) => return None,
     };
-    let make = make.only(&[Variable::Stage, Variable::Bin]).with_goal(goal);
+    // A node without the custom workload borrows it from the stage that the challenge is named after.
+    let has_workload = |variable| {
+        make.get(variable).is_some_and(|name| stage_crate(name).has_workload(Path::new("")))
+    };
+    let is_borrowed =
+        node.is_some() && has_workload(Variable::Challenge) && !has_workload(Variable::Stage);
+    let kept = make.only(&[Variable::Stage, Variable::Bin, Variable::Challenge]).with_goal(goal);
+    let make = if is_borrowed { kept } else { kept.without(Variable::Challenge) };
     Some(make.with(Variable::Scenario, path).to_string())
 }
 

@@ -11,14 +11,15 @@ use world::text::{counted, joined, plural};
 use world::workload::WorkloadKind;
 
 use super::panics::FatalException;
-use super::seed_outcome::{OVERLOAD, PANICS, SeedOutcome, UNTRIED_RESTARTS};
+use super::seed_outcome::{OVERLOAD, PANICS, SeedOutcome, UNREADABLE_REPLIES, UNTRIED_RESTARTS};
 
 /// Findings that never affect a verdict. They count as warnings even in a failing run.
-const WARNINGS: [Finding; 4] = [
+const WARNINGS: [Finding; 5] = [
     Finding::MALFORMED_REPLIES,
     Finding::INVALID_OUTPUT,
     Finding::UNEXPECTED_REPLIES,
     Finding(PANICS),
+    Finding(UNREADABLE_REPLIES),
 ];
 
 /// The runs of a sweep, in groups.
@@ -243,6 +244,7 @@ fn describe(failure: &str) -> String {
         "a node failed" => "a failed node",
         "invalid-output" => "invalid output",
         PANICS => "panics or uncaught exceptions",
+        UNREADABLE_REPLIES => "replies that a node could not deserialise",
         OVERLOAD => "too much load to be judged",
         // Keep the names that the Elle checker gives to anomalies, such as G1b, unchanged.
         other if other.starts_with(char::is_uppercase) || other.contains("PL-") => other,

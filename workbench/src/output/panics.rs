@@ -3,11 +3,13 @@
 use std::io::BufRead;
 
 use common::excerpt;
+use serde_json::Value as Json;
 use world::error::Error;
 use world::names::NodeNames;
 use world::record::activity::{Activity, ActivityKind, END_OF_RUN, without_colours};
 use world::text::counted;
 
+use super::last_words::manner_of_failure;
 use crate::store::Store;
 
 const MAX_SEARCHED: u64 = 10_000_000;
@@ -17,7 +19,7 @@ const MAX_SEARCHED: u64 = 10_000_000;
 pub fn panics(store: &Store, nodes: &NodeNames) -> Vec<String> {
     let of_node = |node| {
         let name = format!("node-logs/{node}.log");
-        store.read(&name, |log| Ok(first_panic(node, log_lines(log)))).ok()?
+        store.read(&name, |log| Ok(first_panic_in(node, log))).ok()?
     };
     nodes.iter().filter_map(of_node).collect()
 }
@@ -35,14 +37,81 @@ pub(crate) fn panics_in_activity(activity: &[Activity], nodes: &NodeNames) -> Ve
 
 /// The lines that a node logged during the run. Truncates long lines and removes colour codes.
 pub(crate) fn log_lines(log: impl BufRead) -> impl Iterator<Item = String> {
-    let lines = log.take(MAX_SEARCHED).split(b'\n').map_while(Result::ok);
-    let lines = lines.map(|line| excerpt(without_colours(&line).trim_ascii_end()));
-    lines.take_while(|line| line != END_OF_RUN)
+    whole_lines(log).map(excerpt).take_while(|line| line != END_OF_RUN)
 }
 
-pub(crate) fn first_panic(node: &str, lines: impl IntoIterator<Item = String>) -> Option<String> {
+fn whole_lines(log: impl BufRead) -> impl Iterator<Item = String> {
+    let lines = log.take(MAX_SEARCHED).split(b'\n').map_while(Result::ok);
+    lines.map(|line| String::from_utf8_lossy(without_colours(&line).trim_ascii_end()).into_owned())
+}
+
+/// Describes the first panic or exception in one node's log.
+pub(crate) fn first_panic_in(node: &str, log: impl BufRead) -> Option<String> {
+    let (mut lines, mut search) = (whole_lines(log), PanicSearch::default());
+    let during_run = lines.by_ref().take_while(|line| line != END_OF_RUN);
+    let mut found: Vec<String> = during_run
+        .filter_map(|line| search.read(&excerpt(&line)).or_else(|| exception_in_json(&line)))
+        .collect();
+    found.extend(dead_tasks(lines));
+    describe_first(node, found.into_iter())
+}
+
+/// The exceptions of Python tasks that died unnoticed. If the node keeps a reference to such a task, asyncio reports it
+/// only at exit. Omits the exceptions that the end of the run causes by closing the node's pipes.
+fn dead_tasks(lines_after_run: impl Iterator<Item = String>) -> impl Iterator<Item = String> {
+    const AT_EXIT: [&str; 7] = [
+        "EOFError",
+        "IncompleteRead",
+        "(char 0)",
+        "BrokenPipe",
+        "ConnectionReset",
+        "SystemExit",
+        "KeyboardInterrupt",
+    ];
+    let mut search = None;
+    lines_after_run.filter_map(move |line| {
+        if line.ends_with(" exception was never retrieved") {
+            search = Some(PanicSearch::default());
+        }
+        let exception = search.as_mut()?.read(&excerpt(line))?;
+        search = None;
+        let is_earlier = !AT_EXIT.iter().any(|words| exception.contains(words));
+        is_earlier.then(|| format!("{exception}, in a task whose exception was never retrieved"))
+    })
+}
+
+/// The exception in a line of a structured logger: a field that holds a stack trace, or that starts with the name of an
+/// exception, as in `{"level":"error","error":"KeyError('n1')"}`.
+fn exception_in_json(line: &str) -> Option<String> {
+    let may_have_one = line.starts_with('{')
+        && ["rror", "xception", "panic"].iter().any(|word| line.contains(word));
+    let record: Json = may_have_one.then(|| line.parse().ok())??;
+    // A logged message may quote another node's error.
+    if ["body", "in_reply_to"].iter().any(|field| record.get(field).is_some()) {
+        return None;
+    }
+    let values = record.as_object()?.values();
+    let nested = values.clone().filter_map(Json::as_object).flat_map(|fields| fields.values());
+    let mut texts = values.chain(nested).filter_map(Json::as_str);
+    let in_trace = |text: &str| {
+        let mut search = PanicSearch::default();
+        text.lines().find_map(|line| search.read(&excerpt(line)))
+    };
+    let is_named = |text: &&str| {
+        let name = text.split_once([':', '(']).map_or("", |(name, _)| name);
+        is_exception(name)
+            && name != "Error"
+            && (name.ends_with("Error") || name.ends_with("Exception"))
+    };
+    texts.clone().find_map(in_trace).or_else(|| texts.find(is_named).map(excerpt))
+}
+
+fn first_panic(node: &str, lines: impl IntoIterator<Item = String>) -> Option<String> {
     let mut search = PanicSearch::default();
-    let mut found = lines.into_iter().filter_map(|line| search.read(&line));
+    describe_first(node, lines.into_iter().filter_map(|line| search.read(&line)))
+}
+
+fn describe_first(node: &str, mut found: impl Iterator<Item = String>) -> Option<String> {
     let first = found.next()?;
     let noun = if first.contains("panic") { "more panic" } else { "more exception" };
     Some(match found.count() {
@@ -83,10 +152,14 @@ impl FatalException {
         format!("{kind} {}", self.frame.as_deref().unwrap_or_default())
     }
 
-    /// The [signature](Self::signature) of the exception that `error` quotes, if any.
+    /// Identifies the bug behind a node's failure, even if the node died without an exception. Returns `None` if
+    /// `error` isn't a node's failure.
     pub fn signature_in(error: &Error) -> Option<String> {
-        let error = matches!(error, Error::Node { .. }).then(|| error.to_string())?;
-        FatalException::in_error(&error).map(|exception| exception.signature())
+        let Error::Node { what, recent_output, .. } = error else { return None };
+        let exception = FatalException::in_error(&error.to_string());
+        let manner =
+            manner_of_failure(what, recent_output, exception.as_ref().map(|found| &*found.message));
+        Some(format!("{manner} {}", exception.map(|found| found.signature()).unwrap_or_default()))
     }
 }
 
@@ -164,11 +237,13 @@ fn is_exception(line: &str) -> bool {
         && name.chars().all(|character| character.is_alphanumeric() || "._<>".contains(character))
 }
 
-/// Whether this line alone shows an uncaught error in Go, Elixir, PHP or Java, even if no stack trace follows.
+/// Whether this line alone shows an uncaught error in Go, Elixir, PHP or Java, even if no stack trace follows. A Python
+/// coroutine that was never awaited counts too, because its work is lost just as silently.
 fn is_whole_report(line: &str) -> bool {
     ["panic: ", "** (", "PHP Fatal error: ", "Exception in thread \""]
         .iter()
         .any(|start| line.starts_with(start))
+        || line.contains("RuntimeWarning: coroutine ")
 }
 
 fn is_python_frame(text: &str) -> bool {
@@ -193,7 +268,7 @@ mod tests {
     use super::*;
 
     fn search(log: &str) -> Option<String> {
-        first_panic("n0", log_lines(log.as_bytes()))
+        first_panic_in("n0", log.as_bytes())
     }
 
     #[test]
@@ -270,5 +345,35 @@ mod tests {
             None
         );
         assert_eq!(search(&format!("{END_OF_RUN}\npanic: end of input\n")), None);
+    }
+
+    #[test]
+    fn a_task_that_died_during_the_run_is_found_although_python_reports_it_at_exit() {
+        let at_exit = |exception| {
+            let trace =
+                "Traceback (most recent call last):\n  File \"a.py\", line 2, in f\n    g()";
+            search(&format!(
+                "{END_OF_RUN}\nTask exception was never retrieved\n{trace}\n{exception}\n"
+            ))
+        };
+        assert!(
+            at_exit("TypeError: a set").unwrap().starts_with("n0: TypeError: a set, in a task")
+        );
+        assert_eq!(at_exit("EOFError: end of input"), None);
+        assert!(search("a.py:3: RuntimeWarning: coroutine 'f' was never awaited").is_some());
+    }
+
+    #[test]
+    fn an_exception_is_found_in_a_json_line_unless_the_line_is_a_message() {
+        let trace =
+            r#"Traceback (most recent call last):\n  File \"a.py\", line 2, in f\nNoRoute: n1"#;
+        for (line, expected) in [
+            (r#"{"level":"error","error":"KeyError('n1')"}"#.to_owned(), "KeyError('n1')"),
+            (format!(r#"{{"level":"error","fields":{{"trace":"{trace}"}}}}"#), "NoRoute: n1"),
+        ] {
+            assert_eq!(search(&line), Some(format!("n0: {expected} (in node-logs/n0.log)")));
+        }
+        assert_eq!(search(r#"{"src":"n1","body":{"type":"error","text":"KeyError: 1"}}"#), None);
+        assert_eq!(search(r#"{"level":"error","error":"timeout: n1"}"#), None);
     }
 }

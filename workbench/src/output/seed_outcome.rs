@@ -79,6 +79,9 @@ pub(crate) const UNTRIED_RESTARTS: &str = "untried-restarts";
 /// The finding for a run with a panic or an uncaught exception in a node's log.
 pub(crate) const PANICS: &str = "panics";
 
+/// The finding for a run in which a node could not deserialise the reply to an RPC.
+pub(crate) const UNREADABLE_REPLIES: &str = "unreadable-replies";
+
 fn is_zero(count: &usize) -> bool {
     *count == 0
 }

@@ -4,13 +4,14 @@
 use std::borrow::Cow;
 use std::io::Write;
 
+use runner::cluster::failure;
 use world::checker::Verdict;
 use world::error::Error;
 use world::record::recording::Recording;
 use world::workload::Results;
 
 use crate::options::Options;
-use crate::output::panics::{first_panic, log_lines};
+use crate::output::panics::{first_panic_in, log_lines};
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::run::{FinishedRun, KeptJournal};
 use crate::store::Store;
@@ -71,7 +72,13 @@ impl ProcessRun {
 
     pub fn panics(&self) -> Vec<String> {
         let logs = self.options.nodes.iter().zip(&self.logs);
-        logs.filter_map(|(node, log)| first_panic(node, log_lines(&log[..]))).collect()
+        logs.filter_map(|(node, log)| first_panic_in(node, &log[..])).collect()
+    }
+
+    /// Whether a node has logged a reply that it could not deserialise.
+    pub fn has_unreadable_reply(&self) -> bool {
+        let mut lines = self.logs.iter().flat_map(|log| log_lines(&log[..]));
+        lines.any(|line| failure::unreadable_reply(&line).is_some())
     }
 
     /// Writes the journal and the logs into `store`. Returns the run, so that the caller can write the other files.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use world::endpoint::Endpoint;
+use world::json::fields::Fields;
 use world::record::history::Kind;
 use world::time::Time;
 
@@ -28,11 +29,16 @@ pub(super) fn lost_topology(run: &FinishedRun) -> Option<String> {
     let incarnation = |node: usize, time: Time| {
         kills[node].partition_point(|kill| kill.until.is_some_and(|restart| restart <= time))
     };
-    let mut contacting = BTreeSet::new();
+    let (mut contacting, mut requests) = (BTreeSet::new(), BTreeSet::new());
     run.messages(|message| {
-        if let (Endpoint::Node(node), Endpoint::Node(_)) = (message.src, message.dest)
-            && !message.body.get().contains("\"in_reply_to\"")
-        {
+        let (Endpoint::Node(node), Endpoint::Node(peer)) = (message.src, message.dest) else {
+            return;
+        };
+        let fields = Fields::of(message.body).unwrap_or_default();
+        let id = |name| fields.text(name)?.parse::<i64>().ok();
+        requests.extend(id("msg_id").map(|id| (node, peer, id)));
+        // Some libraries write `in_reply_to` in every message, so a reply must match a request.
+        if !id("in_reply_to").is_some_and(|id| requests.contains(&(peer, node, id))) {
             contacting.insert((node, incarnation(node, message.sent)));
         }
     })

@@ -4,8 +4,12 @@
 //! the sender gets an error reply, which it may ignore. A message from `Node::send` has no `msg_id` and gets no reply.
 //! If such a message is rejected, `common` (the node library) only writes a log line. This module recognises those
 //! replies and log lines, so that a failing run's summary can show them. Real and simulated nodes log the same text.
+//!
+//! `common` also logs a reply that it can't deserialise. Even a valid run shows that, because the node treats the reply
+//! as a failure, and usually retries for ever.
 
 use common::{ErrorCode, excerpt};
+use runner::cluster::failure::unreadable_reply;
 use serde::Deserialize;
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
@@ -18,6 +22,7 @@ use super::{FinishedRun, KeptJournal};
 use crate::output::panics::log_lines;
 use crate::output::rows::Rows;
 use crate::output::run_info::RunOutcome;
+use crate::store::Store;
 
 /// The maximum number of items, such as rejections or nodes, in one list of the summary.
 const MAX_SHOWN: usize = 3;
@@ -26,9 +31,17 @@ const MAX_SHOWN: usize = 3;
 const CODES: [ErrorCode; 3] =
     [ErrorCode::NotSupported, ErrorCode::TemporarilyUnavailable, ErrorCode::MalformedRequest];
 
+/// What a node did with a message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Problem {
+    Rejected,
+    NotSent,
+    UnreadableReply,
+}
+
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Rejection {
-    is_outgoing: bool,
+    problem: Problem,
     /// Describes the message, as in `a message from n1`.
     message: String,
     reason: String,
@@ -37,22 +50,22 @@ pub(crate) struct Rejection {
 impl Rejection {
     /// Parses a line of a node's log as a rejection. Returns `None` if the line is about something else.
     pub(crate) fn logged(line: &str) -> Option<Rejection> {
-        let (is_outgoing, message, error) = if let Some(rest) =
-            line.strip_prefix("no usable msg_id, so ")
-        {
+        let (problem, message, error) = if let Some((src, why)) = unreadable_reply(line) {
+            (Problem::UnreadableReply, format!("a reply from {src}"), why)
+        } else if let Some(rest) = line.strip_prefix("no usable msg_id, so ") {
             let (src, error) = rest.split_once(" is not sent ")?;
-            (false, format!("a message from {src}"), error)
+            (Problem::Rejected, format!("a message from {src}"), error)
         } else if let Some(rest) = line.strip_prefix("a message to ") {
             let (dest, error) = rest.split_once(" was not sent: ")?;
-            (true, format!("a message to {dest}"), error)
+            (Problem::NotSent, format!("a message to {dest}"), error)
         } else {
             let (why, _) = line.strip_prefix("this line is not a message (")?.split_once("): ")?;
-            (false, "a line of its input".to_owned(), why)
+            (Problem::Rejected, "a line of its input".to_owned(), why)
         };
         // Strip the error code from the start and the message's body from the end.
         let text = CODES.iter().find_map(|code| error.strip_prefix(&format!("{code}: ")));
         let reason = text.map_or(error, |text| text.split_once(": {").map_or(text, |(why, _)| why));
-        Some(Rejection { is_outgoing, message, reason: reason.to_owned() })
+        Some(Rejection { problem, message, reason: reason.to_owned() })
     }
 
     /// Parses a node's error reply to another node. Returns the error code and the rejection.
@@ -70,18 +83,26 @@ impl Rejection {
         let Body::Error(common::Error { code, text }) = serde_json::from_str(body).ok()?;
         let message = format!("a message from {}", &nodes[dest]);
         let reason = if text.is_empty() { code.to_string() } else { excerpt(text) };
-        let rejection = Rejection { is_outgoing: false, message, reason };
+        let rejection = Rejection { problem: Problem::Rejected, message, reason };
         (CODES.contains(&code) && !reply.duplicate).then_some((code, rejection))
     }
 
     /// A sentence such as `n0 rejects a message from n1: …`.
     pub(crate) fn in_present_tense(&self, node: &str) -> String {
-        let verb = if self.is_outgoing { "cannot send" } else { "rejects" };
+        let verb = match self.problem {
+            Problem::Rejected => "rejects",
+            Problem::NotSent => "cannot send",
+            Problem::UnreadableReply => "cannot deserialise",
+        };
         format!("{node} {verb} {}: {}", self.message, self.reason)
     }
 
     fn in_past_tense(&self, node: &str) -> String {
-        let verb = if self.is_outgoing { "could not send" } else { "rejected" };
+        let verb = match self.problem {
+            Problem::Rejected => "rejected",
+            Problem::NotSent => "could not send",
+            Problem::UnreadableReply => "could not deserialise",
+        };
         format!("{node} {verb} {}: {}", self.message, self.reason)
     }
 
@@ -95,6 +116,8 @@ impl Rejection {
 /// Problems inside a run's nodes that the clients did not see.
 #[derive(Debug, Default)]
 pub(crate) struct Rejections {
+    /// Whether only unreadable replies are collected.
+    only_replies: bool,
     groups: Vec<SimilarRejections>,
     /// Whether some kinds of rejection did not fit into `groups`.
     has_more: bool,
@@ -112,18 +135,14 @@ struct SimilarRejections {
 
 impl Rejections {
     /// Searches a run's logs and journal for rejections. Skips any file that can't be read, because the verdict doesn't
-    /// depend on this search. A valid run is not searched, because its rejections did no harm.
+    /// depend on this search.
     pub(crate) fn of(run: &FinishedRun) -> Rejections {
-        let (nodes, mut found) = (&run.info.nodes, Rejections::default());
-        if run.info.outcome == RunOutcome::Valid {
-            return found;
-        }
+        let (nodes, is_valid) = (&run.info.nodes, run.info.outcome == RunOutcome::Valid);
+        // In a valid run, the other rejections did no harm.
+        let mut found = Rejections { only_replies: is_valid, ..Rejections::default() };
         for (index, node) in nodes.iter().enumerate() {
             if let KeptJournal::Stored(store) = run.journal {
-                let _ = store.read(&format!("node-logs/{node}.log"), |log| {
-                    log_lines(log).for_each(|line| found.add_line(node, &line));
-                    Ok(())
-                });
+                found.add_log(store, node);
                 continue;
             }
             let activity = run.history.activity().unwrap_or_default();
@@ -133,6 +152,9 @@ impl Rejections {
                 }
             }
         }
+        if is_valid {
+            return found;
+        }
         let _ = run.messages(|message| match Rejection::replied(message, nodes) {
             // "Try again later" is a normal reply that the sender can handle, so it isn't reported.
             Some((ErrorCode::TemporarilyUnavailable, _)) | None => {}
@@ -141,7 +163,24 @@ impl Rejections {
         Rejections { lost_topology: lost_topology(run), ..found }
     }
 
+    /// Only the unreadable replies of a stored run. This reads nothing but the logs.
+    pub(crate) fn unreadable_replies(store: &Store, nodes: &NodeNames) -> Rejections {
+        let mut found = Rejections { only_replies: true, ..Rejections::default() };
+        nodes.iter().for_each(|node| found.add_log(store, node));
+        found
+    }
+
+    fn add_log(&mut self, store: &Store, node: &str) {
+        let _ = store.read(&format!("node-logs/{node}.log"), |log| {
+            log_lines(log).for_each(|line| self.add_line(node, &line));
+            Ok(())
+        });
+    }
+
     fn add_line(&mut self, node: &str, line: &str) {
+        if self.only_replies && unreadable_reply(line).is_none() {
+            return;
+        }
         if let Some(rejection) = Rejection::logged(line) {
             self.add(node, &rejection);
         } else if line == TORN_LOAD && self.torn.last().is_none_or(|last| last != node) {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use common::Mutex;
 use runner::cluster::tasks::{Inspection, Program};
-use runner::system::is_intercepted;
+use runner::system::{IS_TOKIO_SEEDED, is_intercepted};
 use runner::virtual_time::tells_sleep_from_waiting;
 use world::error::Error;
 use world::record::journal::{Journal, JournalLine};
@@ -53,20 +53,28 @@ impl fmt::Display for Caveat {
                     Some(message) => message,
                     None => "no message",
                 });
+                let tokio = match IS_TOKIO_SEEDED {
+                    true => "",
+                    false => {
+                        " Tokio also chooses at random, in a select! without `biased;` and among the tasks that wait on \
+                         one watch channel. To seed those choices, set RUSTFLAGS=--cfg=tokio_unstable."
+                    }
+                };
                 let cause = match is_intercepted() {
                     true => {
-                        "Clocks, hash maps and random numbers follow the seed. The simulation can neither control nor \
-                         detect a select! without `biased;`, a static in a dependency, or the use of memory addresses."
+                        "Clocks, std's hash maps and rand follow the seed. A static in a dependency, a memory address \
+                         and a thread's ID don't. Nor do the crates that take their seeds from those, such as fastrand, \
+                         and foldhash in hashbrown's maps: pass the library a number from node.random_range."
                     }
                     false => {
-                        "The usual causes are the order of a HashMap or HashSet, a select! without `biased;`, a clock \
-                         other than tokio's, a thread, a static, and random numbers that don't come from \
-                         node.random_range."
+                        "The usual causes are the order of a HashMap or HashSet, a clock other than tokio's, a thread, \
+                         a static, and random numbers that don't come from node.random_range."
                     }
                 };
                 write!(
                     f,
-                    "This seed gives a different run each time. The first difference: {once}, and then {then}. {cause}"
+                    "This seed gives a different run when it is repeated. The first difference: {once}, and then \
+                     {then}. {cause}{tokio}"
                 )
             }
             Caveat::Thread => f.write_str(

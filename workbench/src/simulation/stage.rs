@@ -1,19 +1,25 @@
 //! Simulates a *stage* (a server that solves one challenge) in virtual time, for the stage's tests. A *challenge* is
 //! the set of workbench flags with which the stage is tested.
 
+use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::{env, fmt};
 
-use common::Handler;
+use common::{Handler, Mutex};
 use runner::cluster::tasks::Program;
 use workbench_make::Workspace;
 use workbench_make::workspace::FlagsFor;
+use world::checker::Verdict;
 use world::plan::scenario::ScenarioFile;
+use world::text::wrap;
 
 use crate::challenge::{Challenge, challenges_file};
 use crate::custom::{Workload, registry};
 use crate::options::Options;
+use crate::output::panics::panics_in_activity;
+use crate::run::rejections::Rejections;
+use crate::simulation::warnings::{unnoticed_mistakes, warnings};
 use crate::simulation::{JudgedRun, judge_run};
 
 /// A stage and its challenge.
@@ -50,7 +56,9 @@ impl Stage {
     fn find(root: &Path, name: &str) -> Result<Stage, String> {
         let advice = format!("In a project of its own: Stage::with_flags(\"{name}\", \"-w …\")");
         let workspace = Workspace::read(root).map_err(|error| format!("{error}. {advice}"))?;
-        let listed = workspace.canonical_name(name);
+        let listed = workspace
+            .own_stage_of(name)
+            .map_or_else(|| workspace.canonical_name(name), str::to_owned);
         // Call `flags()` only to report a mistake in the challenge. `challenges()` would silently skip that challenge.
         if workspace.challenge_names().contains(&listed.as_str()) {
             workspace
@@ -85,8 +93,10 @@ impl Stage {
     pub fn scenario<H: Handler>(&self, text: &str) -> Simulated {
         let options = Options::of_scenario(ScenarioFile::new("the scenario", text));
         let options = options.unwrap_or_else(|error| panic!("{error}"));
-        let command =
-            format!("make simulate MODULE={} SCENARIO=… with this file:\n\n{text}", self.name);
+        let workspace = Workspace::read(&workspace_root()).ok();
+        let folder = workspace.as_ref().and_then(|workspace| workspace.own_stage_of(&self.name));
+        let folder = folder.unwrap_or(&self.name);
+        let command = format!("make simulate MODULE={folder} SCENARIO=… with this file:\n\n{text}");
         simulated::<H>(&options, options.seed_or_random(), command)
     }
 }
@@ -102,9 +112,28 @@ fn workspace_root() -> PathBuf {
 }
 
 fn simulated<H: Handler>(options: &Options, seed: u64, command: String) -> Simulated {
-    match judge_run(Program::of::<H>(), options, seed) {
-        Ok(judged) => Simulated { judged, command },
-        Err(error) => panic!("{error}\n\nThat was `{command}`"),
+    let program = Program::of::<H>();
+    let judged = judge_run(program.clone(), options, seed);
+    let judged = judged.unwrap_or_else(|error| panic!("{error}\n\nThat was `{command}`"));
+    warn_once(&program, &judged);
+    Simulated { judged, command }
+}
+
+/// Prints the mistakes that a test of the verdict would miss. A test has many runs, so each kind is printed only once.
+fn warn_once(program: &Program, judged: &JudgedRun) {
+    static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    if judged.results.verdict != Verdict::Valid {
+        return;
+    }
+    let activity = judged.recording.history.activity().unwrap_or_default();
+    let panics = panics_in_activity(activity, &judged.info.nodes);
+    let rows = unnoticed_mistakes(&judged.info, &panics, &Rejections::of(&judged.finished()));
+    let rows = rows.into_iter().enumerate().map(|(kind, rows)| (kind.to_string(), rows));
+    let advice = warnings(program, &[]).into_iter().map(|text| (text.clone(), wrap("", "", &text)));
+    for (kind, text) in rows.chain(advice) {
+        if !text.is_empty() && PRINTED.lock().insert(kind) {
+            eprintln!("\nWarning, in the valid run of seed {}:\n{text}", judged.info.seed);
+        }
     }
 }
 
@@ -161,5 +190,25 @@ mod tests {
         }
         let error = Stage::find(root.path(), "mine").unwrap_err();
         assert!(error.ends_with("has no key `previus`: write `previous`"), "{error}");
+    }
+
+    #[test]
+    fn a_stage_whose_folder_was_renamed_is_found_by_its_package() {
+        let root = tempfile::tempdir().unwrap();
+        let manifest = |name, rate| {
+            format!(
+                "package.name = '{name}'\npackage.metadata.stage.flags = '-w echo --rate {rate}'"
+            )
+        };
+        for (folder, file, text) in [
+            ("workbench", "challenges.mk", String::new()),
+            ("earlier", "Cargo.toml", manifest("mine", 1)),
+            ("mine", "Cargo.toml", manifest("second", 2)),
+        ] {
+            let folder = root.path().join(folder);
+            fs::create_dir(&folder).unwrap();
+            fs::write(folder.join(file), text).unwrap();
+        }
+        assert_eq!(Stage::find(root.path(), "mine").unwrap().flags, "-w echo --rate 1");
     }
 }

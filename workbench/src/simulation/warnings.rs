@@ -2,9 +2,14 @@
 
 use runner::cluster::tasks::Program;
 use runner::system::{Use, is_intercepted};
+use world::record::invalid_output::{InvalidLine, InvalidOutputOf};
 
 use super::caveat::Caveat;
 use crate::options::Options;
+use crate::output::rows::Rows;
+use crate::output::run_info::RunInfo;
+use crate::output::summary::panic_entry;
+use crate::run::rejections::Rejections;
 
 const THREAD: &str = "A node started a thread (std::thread or spawn_blocking). Threads run in real time, and a \
                       simulation does not wait for them, pause them or kill them. Use node.spawn and \
@@ -19,6 +24,11 @@ const OWN_PROCESS_ID: &str = "A node called std::process::id, so this seed gives
 const STDERR: &str = "A task from tokio::spawn wrote to stderr. In a run without kills, pauses or clock faults, such a \
                       task belongs to no node, so the text reaches no log: a single run prints it, and a sweep \
                       discards it. Use node.spawn or node.log.";
+const STDOUT: &str = "A node printed to stdout, as println! does. A real node's stdout carries its messages, so \
+                      Maelstrom stops at any other text. Use eprintln! or node.log, and read the lines in the run's \
+                      report, or in its node-logs/ folder.";
+const STRAY_PANIC: &str = "A task from tokio::spawn panicked, and its node continued without it. A single run prints the \
+                           panic. Use node.spawn, which logs it with the node's name.";
 const STRAY_TASK: &str = "A task from tokio::spawn read the wall clock. The simulation cannot tell which node such a \
                           task belongs to, so it saw the true time. Use node.spawn.";
 const SERVICE: &str = "A node called a service, such as lin-kv. Services never crash and are never partitioned, so \
@@ -36,7 +46,12 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
         (uses(Use::ProcessId) && uses(Use::OwnProcess) && differs, OWN_PROCESS_ID),
     ];
     let has_cause = causes.iter().any(|(applies, _)| *applies);
-    let others = [(uses(Use::WallClockInStrayTask), STRAY_TASK), (uses(Use::Stderr), STDERR)];
+    let others = [
+        (uses(Use::WallClockInStrayTask), STRAY_TASK),
+        (uses(Use::Stderr), STDERR),
+        (uses(Use::Stdout), STDOUT),
+        (uses(Use::StrayPanic), STRAY_PANIC),
+    ];
     let named = causes.into_iter().chain(others).filter(|(applies, _)| *applies);
     let shared_static = || program.own_static().filter(|_| !uses(Use::OwnProcess));
     let unexplained = caveats.iter().filter_map(|caveat| match caveat {
@@ -51,6 +66,23 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
         _ => Some(caveat.to_string()),
     });
     named.map(|(_, text)| text.to_owned()).chain(unexplained).collect()
+}
+
+/// The rows of a summary about what went wrong inside the nodes without changing the verdict. `panics` are the panics in
+/// the nodes' logs. Only the first node with each kind of problem is quoted.
+pub(crate) fn unnoticed_mistakes(
+    info: &RunInfo,
+    panics: &[String],
+    rejections: &Rejections,
+) -> [String; 3] {
+    let mut invalid = Rows::default();
+    if let Some(InvalidOutputOf { node, first, .. }) = info.invalid_output.first()
+        && let Some(InvalidLine { reason, line, .. }) = first.first()
+    {
+        invalid.add("Invalid output", format!("{node}: {reason}"));
+        invalid.add("", format!("  {line}"));
+    }
+    [invalid.to_string(), panic_entry(&panics[..panics.len().min(1)]), rejections.rows()]
 }
 
 /// The remark to print if a node has called a service, such as `lin-kv`, in a test of consensus.

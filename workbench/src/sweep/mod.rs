@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use common::{Mutex, catch_panic};
 use runner::cluster::tasks::Program;
-use runner::system::has_node_panicked;
+use runner::system::{has_node_panicked, has_unreadable_reply};
 use runner::virtual_time::{SimulatedRun, simulate};
 use tokio::time::Instant;
 use world::checker::{Target, Verdict};
@@ -33,14 +33,18 @@ pub(crate) use self::nodes::Nodes;
 pub use crate::compat::{CutOutcome, SeedOutcome};
 use crate::options::Options;
 use crate::output::run_info::RunInfo;
-use crate::output::seed_outcome::{OVERLOAD, PANICS, PartitionOutcome, UNTRIED_RESTARTS};
+use crate::output::seed_outcome::{
+    OVERLOAD, PANICS, PartitionOutcome, UNREADABLE_REPLIES, UNTRIED_RESTARTS,
+};
 use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::run::{FinishedRun, KeptJournal, check, untried_restarts};
 use crate::shrink::FailureKind;
 
 impl SeedOutcome {
-    fn with_panics(mut self, has_panics: bool) -> SeedOutcome {
+    /// Adds the findings that only the nodes' logs show.
+    fn with_logged(mut self, has_panics: bool, has_unreadable_reply: bool) -> SeedOutcome {
         self.findings.extend(has_panics.then(|| PANICS.to_owned()));
+        self.findings.extend(has_unreadable_reply.then(|| UNREADABLE_REPLIES.to_owned()));
         self
     }
 
@@ -173,7 +177,8 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
     let judged = options.plan(seed).and_then(|plan| {
         let settings = options.run_settings();
         let judge = move |run| {
-            SeedOutcome::of_simulation(seed, &options, run).with_panics(has_node_panicked())
+            SeedOutcome::of_simulation(seed, &options, run)
+                .with_logged(has_node_panicked(), has_unreadable_reply())
         };
         simulate(program.clone(), settings, plan, seed, Journal::counting(), None, judge)
     });
@@ -224,8 +229,8 @@ fn judge_processes(
 ) -> Option<SeedOutcome> {
     match pool.run_seed(options, seed) {
         Ok(run) => {
-            let outcome =
-                SeedOutcome::of_processes(seed, &run).with_panics(!run.panics().is_empty());
+            let outcome = SeedOutcome::of_processes(seed, &run)
+                .with_logged(!run.panics().is_empty(), run.has_unreadable_reply());
             first_failure.offer(&outcome, run);
             Some(outcome)
         }
@@ -277,7 +282,7 @@ impl Sweep {
         let jobs = jobs.unwrap_or(usize::MAX);
         nodes.pool().inspect(|pool| pool.limit(jobs));
         let threads = seeds.clone().take(nodes.parallelism().min(jobs)).count();
-        let unthrottled = nodes.parallelism_while_shrinking();
+        let unthrottled = nodes.parallelism_while_shrinking().min(jobs - 1);
         let seeds = Arc::new(Mutex::new(seeds));
         for index in 0..threads {
             let (nodes, options) = (nodes.clone(), options.clone());

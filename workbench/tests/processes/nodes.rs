@@ -113,8 +113,7 @@ struct Prints;
 
 impl Peers for Prints {
     fn forward(&self, node: &Node, peer: &str, request: Request) {
-        let request = json!(request);
-        writeln!(io::stdout(), "{} tells {peer}: {request}", node.id()).expect("a reader");
+        writeln!(io::stdout(), "{} tells {peer}: {}", node.id(), json!(request)).expect("a reader");
         node.send(peer, &request);
     }
 }

@@ -145,9 +145,11 @@ fn a_crash_of_a_single_node_is_not_attributed_to_the_topology() {
 }
 
 fn silence_after_a_restart_is_attributed_to_the_topology_unless_the_node_sends() {
-    for (forward, is_attributed) in
-        [(":", true), (r#"echo '{"src":"n0","dest":"n1","body":{}}'"#, false)]
-    {
+    for (forward, is_attributed) in [
+        (":", true),
+        (r#"echo '{"src":"n0","dest":"n1","body":{}}'"#, false),
+        (r#"echo '{"src":"n0","dest":"n1","body":{"in_reply_to":0}}'"#, false),
+    ] {
         let cases = format!(
             r#"*broadcast*) values=0; {forward}; reply '"type":"broadcast_ok"';;
             *read*) reply '"type":"read_ok","messages":['$values']';;"#

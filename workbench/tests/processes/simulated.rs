@@ -1,6 +1,5 @@
 //! Simulations run from the command line, and how they are interrupted.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::process::{Output, Stdio};
@@ -25,7 +24,7 @@ crate::tests![
     stages_can_be_compared_on_a_scenario,
     a_panic_in_the_background_is_reported,
     a_rejection_that_is_only_logged_reaches_the_summary_and_the_report,
-    server_output_is_shown_only_for_single_runs,
+    a_line_on_stdout_is_reported_and_does_not_change_the_run,
     a_simulation_supports_prune,
     a_busy_run_is_the_same_whether_or_not_it_listens_for_ctrl_c,
     a_run_in_which_no_restarted_node_answers_says_so,
@@ -249,20 +248,24 @@ fn a_rejection_that_is_only_logged_reaches_the_summary_and_the_report() {
     }
 }
 
-fn server_output_is_shown_only_for_single_runs() {
+fn a_line_on_stdout_is_reported_and_does_not_change_the_run() {
     const FLAGS: &str = "-w broadcast --node-count 2 --time-limit 1 --rate 10 --seed 1";
-    let run = |command: &str| {
+    const ADVICE: &str = "A node printed to stdout";
+    if runner::system::skip_without_interception() {
+        return;
+    }
+    let run = |server: &str, command: &str| {
         let launcher = simulation(&format!("{command} {FLAGS}"));
-        let finished = launcher.with(|command, _| command.env(RUN_AS_SIMULATION, "prints")).run();
-        assert_eq!(finished.code, Some(0), "{}", finished.stderr);
-        finished.stdout
+        launcher.with(|command, _| command.env(RUN_AS_SIMULATION, server)).run()
     };
-    let single = run("test");
-    let printed: Vec<&str> = single.lines().filter(|line| line.contains(" tells n")).collect();
-    let each: BTreeSet<&str> = printed.iter().copied().collect();
-    assert!(!each.is_empty() && each.len() == printed.len(), "each line once: {single}");
-    let sweep = run("sweep --seeds 3");
-    assert!(sweep.starts_with("\nRuns            3: 3 valid\n"), "{sweep}");
+    let single =
+        run("prints", "test").ends(0, &["Invalid output", "use eprintln!", "n0 tells n1", ADVICE]);
+    assert!(single.text("node-logs/n0.log").starts_with("stdout: n0 tells n1"));
+    assert!(single.text("journal.jsonl") == run("forwards", "test").text("journal.jsonl"));
+    let sweep = run("prints", "sweep --seeds 3");
+    assert!(sweep.stdout.starts_with("\nRuns            3: 3 valid\n"), "{}", sweep.stdout);
+    assert!(sweep.stdout.contains("3 runs with invalid output"), "{}", sweep.stdout);
+    assert!(sweep.stderr.contains(ADVICE), "{}", sweep.stderr);
 
     let mut compare = command::workbench();
     compare.args(["compare", "--seeds", "3"]).args([this_program(), this_program()]);

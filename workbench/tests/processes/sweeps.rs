@@ -30,6 +30,7 @@ crate::tests![
     the_smallest_run_keeps_its_exception,
     fail_fast_ends_an_endless_sweep,
     with_one_job_runs_do_not_overlap,
+    the_printed_shrink_command_keeps_the_limit_on_jobs_and_the_nodes_last_words,
     a_delayed_run_is_retried,
     a_run_that_is_always_delayed_is_unknown,
     a_liveness_check_that_fails_after_a_delay_leaves_no_verdict,
@@ -302,6 +303,27 @@ fn with_one_job_runs_do_not_overlap() {
     let script = format!("echo $$ > \"$OUT/owner\"\n{}", generator(reply));
     let sweep = scripted("sweep", &script).flags(SHORT).flags("--node-count 1");
     ends(sweep.flags("-w unique-ids --seeds 3 --jobs 1").run(), Some(0), &["3: 3 valid"]);
+}
+
+fn the_printed_shrink_command_keeps_the_limit_on_jobs_and_the_nodes_last_words() {
+    // The node gives up for two reasons. Only the second one occurs in the original run.
+    let script = r#"quit() { echo "$1" >&2; exit 1; }
+        while read -r line; do case $line in
+            *init*) case $line in *n1*) reply '"type":"init_ok"';; *) quit 'a peer is missing';; esac;;
+            *) quit 'the table is full';;
+        esac; done"#;
+    let sweep = scripted("sweep", script).flags(SHORT).flags("-w unique-ids --seeds 1 --jobs 1");
+    let finished = ends(sweep.run(), Some(255), &["Smallest 1 operation and 2 nodes"]);
+    let (_, shrink) = finished.stderr.split_once("fails like seed 1: ").expect("a command");
+    assert!(shrink.contains(" shrink --jobs 1 "), "{shrink}");
+    let mut shell = command::isolated("sh");
+    shell.args(["-c", shrink]).env("OUT", finished.folder.path());
+    let output = shell.current_dir(finished.folder.path()).output().expect("a shell");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        stderr.contains("at most 1 run at once") && stderr.contains("\n  the table is full"),
+        "{stderr}"
+    );
 }
 
 /// Stops the workbench, and then reports a timeout, as if the node had been waiting for a peer.

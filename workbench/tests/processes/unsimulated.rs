@@ -27,6 +27,7 @@ crate::tests![
     #[cfg(target_os = "linux")]
     a_renamed_folder_is_removed_unless_it_contains_an_existing_file,
     what_a_node_writes_to_stderr_reaches_its_log,
+    a_sweep_counts_the_panics_of_tasks_from_tokio_spawn,
     clock_faults_are_suggested_and_are_rejected_for_real_processes,
     clock_skew_applies_to_simulations_and_is_ignored_for_real_processes,
 ];
@@ -65,6 +66,7 @@ impl Handler for UsesSystem {
             "pid" => id = json!(std::process::id()),
             "stderr" => eprintln!("debugging"),
             "stray-stderr" => tokio::spawn(async { eprintln!("debugging") }).await.expect("a task"),
+            "stray-panic" => drop(tokio::spawn(async { panic!("no luck") }).await),
             "files" => {
                 // Ignore errors, because another run may remove these files at any time.
                 let _ = fs::create_dir_all("data/n0").and_then(|()| fs::write("data/n0/new", "0"));
@@ -283,4 +285,15 @@ fn without_interception_an_invalid_verdict_mentions_the_real_clock() {
             assert_eq!(server().run().code, Some(0));
         }
     }
+}
+
+fn a_sweep_counts_the_panics_of_tasks_from_tokio_spawn() {
+    if runner::system::skip_without_interception() {
+        return;
+    }
+    let text = output(&using("stray-panic", &format!("sweep --seeds 2 {IDS}")).run());
+    assert!(
+        text.contains("2 runs with panics") && text.contains("A task from tokio::spawn panicked"),
+        "{text}"
+    );
 }

@@ -31,6 +31,7 @@ use crate::output::plan_source::PlanSource;
 use crate::output::print::render_no_verdict;
 use crate::report::index::update_index;
 use crate::report::story::store_story;
+use crate::run::rejections::Rejections;
 use crate::run::{FinishedRun, KeptJournal, untried_restarts};
 use crate::shrink::FailureKind;
 use crate::simulation::warnings::remark_on_service_call;
@@ -212,6 +213,11 @@ fn write_and_judge(
         // `print_what_is_left` then renders the report from the stored files.
         store_story(&run, store)?;
         print_what_is_left(store, &error, options, console);
+        // A node that can't read a reply may retry at once, and so cause a storm.
+        let unreadable = Rejections::unreadable_replies(store, &options.nodes).rows();
+        if !unreadable.is_empty() {
+            console::print_stderr(&format!("\n{}", unreadable.trim_end()));
+        }
         let is_shrinkable =
             FailureKind::of_error(&error).is_some() && !run.history.events().is_empty();
         return Ok(RunExit { is_shrinkable, ..RunExit::without_verdict(&error, seed) });

@@ -9,6 +9,7 @@ use world::error::Error;
 use world::text::wrap;
 
 use crate::command::background::{Interrupt, POLL};
+use crate::command::jobs::Jobs;
 use crate::command::own_stdout::OwnStdout;
 use crate::command::shrinking::{Shrinking, SmallestSimulation, store_scenario};
 use crate::command::single_run::series::NoTestCount;
@@ -19,7 +20,7 @@ use crate::shrink::{Effort, FailureKind, MAX_RUNS};
 use crate::simulation::finish_run;
 use crate::simulation::warnings::warnings;
 use crate::store::Store;
-use crate::sweep::{Next, Sweep};
+use crate::sweep::{Next, Nodes, Sweep};
 
 /// Shrinks a failing run to the smallest run with the same failure, and simulates that run
 #[derive(Args)]
@@ -27,6 +28,9 @@ use crate::sweep::{Next, Sweep};
 pub struct ShrinkArguments {
     #[command(flatten)]
     test_count: NoTestCount,
+
+    #[command(flatten)]
+    jobs: Jobs,
 
     #[command(flatten)]
     options: Options,
@@ -51,7 +55,7 @@ impl ShrinkArguments {
         let stdout = OwnStdout::take()?;
         let seed = match options.seed {
             Some(seed) => seed,
-            None => first_failing(program, options, &mut interrupt)?,
+            None => first_failing(program, options, self.jobs, &mut interrupt)?,
         };
         let introduction = options.for_seed(seed).introduction();
         print_stderr(&format!("{introduction}, seed {seed}: shrinking, at most {MAX_RUNS} runs"));
@@ -88,10 +92,13 @@ impl ShrinkArguments {
 fn first_failing(
     program: &Program,
     options: &Options,
+    jobs: Jobs,
     interrupt: &mut Interrupt,
 ) -> Result<u64, Error> {
     let seeds = options.seeds(SEEDS);
-    let mut sweep = Sweep::start(program, options, seeds.clone())?.in_order(seeds.start);
+    let nodes = Nodes::Simulated(program.clone());
+    let mut sweep =
+        Sweep::of_nodes(&nodes, options, seeds.clone(), jobs.limit())?.in_order(seeds.start);
     let (status, mut judged) = (StatusLine::counting(SEEDS, true), 0);
     while !interrupt.is_requested() {
         status.set_position(judged);

@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use tokio::process::Command;
 use workbench_make::build::{Build, Profile, simulation_of};
-use workbench_make::workspace::StageCrate;
+use workbench_make::own_stage::touch_replaced_files;
+use workbench_make::workspace::{StageCrate, Workspace};
 use world::error::{Error, WRONG_ARGUMENTS};
 
 use super::child::{self, Finished};
@@ -38,6 +39,7 @@ impl StageProgram {
 
     /// Builds the program. Cargo uses colours if our stdout supports them.
     pub async fn build(&self) -> Result<Finished, Error> {
+        Workspace::read(Path::new("")).iter().for_each(touch_replaced_files);
         let colour = if child::has_colour() { "always" } else { "never" };
         let build = Build::simulation(&stage_crate(&self.stage).package, Profile::Dev);
         child::run(&mut build.command(&["--quiet", "--color", colour]).into()).await

@@ -18,6 +18,7 @@ use world::text::{counted, wrap};
 
 use self::example::SweepExample;
 use super::background::{Interrupt, POLL};
+use super::jobs::Jobs;
 use super::own_stdout::OwnStdout;
 use super::single_run::conclude::draw_page;
 use super::single_run::series::NoTestCount;
@@ -67,9 +68,8 @@ pub(super) struct SweepLimits {
     #[arg(long)]
     fail_fast: bool,
 
-    /// The maximum number of concurrent runs [default: as many as the machine can handle]
-    #[arg(long, value_name = "NUMBER", value_parser = whole(1..=10_000_u64))]
-    jobs: Option<u64>,
+    #[command(flatten)]
+    pub jobs: Jobs,
 }
 
 impl SweepArguments {
@@ -102,8 +102,7 @@ pub(super) fn sweep(
     options.without_effect().iter().chain(&note).for_each(|note| print_stderr(note));
 
     let start = Instant::now();
-    let jobs = limits.jobs.map(|jobs| jobs as usize);
-    let sweep = Sweep::of_nodes(nodes, options, seeds.clone(), jobs)?;
+    let sweep = Sweep::of_nodes(nodes, options, seeds.clone(), limits.jobs.limit())?;
     let store = Store::create_sweep(&options.store)?;
     let mut example = SweepExample::new(nodes, node, options, &store);
     let tally = tally(nodes, sweep, &seeds, limits, &store, &mut example, &mut interrupt)?;
@@ -151,7 +150,7 @@ pub(super) fn sweep(
         print_stderr(wrap("", "", &remark).trim_end());
     }
     if let Some(seed) = example.shrinkable_seed() {
-        let shrink = options.shrink_command(seed);
+        let shrink = limits.jobs.add_to(options.shrink_command(seed));
         print_stderr(&format!("The smallest run that fails like seed {seed}: {shrink}"));
     }
     print_hint(&options.store, &options.prune());

@@ -19,6 +19,7 @@ use super::subject::WatchSubject;
 use super::watched_paths::{PROGRAM, WatchedPaths};
 use crate::challenge::challenges_file;
 use crate::command::exit::usage_status;
+use crate::command::jobs::Jobs;
 use crate::command::node_program::check_for_processes;
 use crate::command::single_run::series::NoTestCount;
 use crate::command::subprocess::browser;
@@ -55,6 +56,9 @@ pub struct WatchArguments {
     /// --churn runs 1000, and a program with a latency target runs 10
     #[arg(long, value_name = "NUMBER", value_parser = whole(1..=u64::MAX))]
     seeds: Option<u64>,
+
+    #[command(flatten)]
+    jobs: Jobs,
 
     /// The port of the page, on 127.0.0.1; 0 picks a free port
     #[arg(long, value_name = "NUMBER", default_value_t = 3001)]
@@ -127,7 +131,14 @@ impl WatchArguments {
             browser::open(format!("http://{}", server.address()));
         }
         let first = options.seed.unwrap_or(1);
-        let watch = Watch { subject, seeds: self.seeds, first, lab, begins_in_lab: self.lab };
+        let watch = Watch {
+            subject,
+            seeds: self.seeds,
+            jobs: self.jobs,
+            first,
+            lab,
+            begins_in_lab: self.lab,
+        };
         block_on(watch.run(&options, curriculum, server))
     }
 

@@ -7,6 +7,7 @@
 //! the first build. Second, we read the *dep-info* file that cargo writes next to the program. That file lists
 //! everything that the compiler read, including path dependencies, modules with a `#[path]`, and `include_str!` files.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, Metadata};
@@ -17,6 +18,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use world::text::quoted;
 
+use super::authors::{Authors, Change};
 use crate::challenge::challenges_file;
 
 /// The time between two polls. A change is reported only once two polls in a row agree, because an editor writes a file
@@ -51,6 +53,12 @@ pub struct FileChanges {
     dep_info_stamp: Option<Stamp>,
     /// Files that receive the output of `watch`, for example through `tee`. They are not watched.
     transcripts: BTreeSet<OsString>,
+    /// The folder whose subfolders' manifests are watched, because an invalid manifest stops every build.
+    workspace: Option<PathBuf>,
+    /// Tells the user's changes from the nodes'. `None` for a stage, because only its sources are watched.
+    authors: Option<Authors>,
+    /// Whether a round was running at the last poll.
+    was_running: bool,
     seen: SourceFiles,
 }
 
@@ -78,14 +86,21 @@ impl FileChanges {
             counts: |path, metadata| metadata.is_dir() || is_source(path),
             files: settings.map(OsString::from).collect(),
             dep_info: path::absolute(program).ok().map(|program| program.with_extension("d")),
-            ..FileChanges::of_program(vec![], vec![])
+            workspace: Some(".".into()),
+            authors: None,
+            ..FileChanges::of_program(vec![], vec![], vec![])
         };
         changes.seen = changes.poll();
         changes
     }
 
-    /// Starts to watch the files and folders in `roots`, and the scripts in `script_folders`.
-    pub fn of_program(roots: Vec<PathBuf>, script_folders: Vec<PathBuf>) -> FileChanges {
+    /// Starts to watch the files and folders in `roots`, and the scripts in `script_folders`. `program` has the possible
+    /// paths of the node's executable.
+    pub fn of_program(
+        program: Vec<PathBuf>,
+        roots: Vec<PathBuf>,
+        script_folders: Vec<PathBuf>,
+    ) -> FileChanges {
         let mut changes = FileChanges {
             roots,
             counts: |path, _| !is_by_product(path),
@@ -94,30 +109,42 @@ impl FileChanges {
             dep_info: None,
             dep_info_stamp: None,
             transcripts: BTreeSet::new(),
+            workspace: None,
+            authors: None,
+            was_running: true,
             seen: SourceFiles::new(),
         };
         changes.seen = changes.poll();
+        let known = changes.seen.keys().map(PathBuf::from).collect();
+        changes.authors = Some(Authors::new(program, is_script, known));
         changes
     }
 
-    /// Waits for the next change or burst of changes, and returns one of the changed files. This method is cancel safe.
-    pub async fn next(&mut self) -> PathBuf {
+    /// Waits for the next change or burst of changes, and returns one of the changed files. `is_running` says whether
+    /// a round is in progress. This method is cancel safe.
+    pub async fn next(&mut self, is_running: &Cell<bool>) -> Change {
         let mut last = None;
         loop {
             let start = Instant::now();
             let found = self.poll();
             let interval = INTERVAL.max(start.elapsed() * IDLE_FACTOR);
-            if last.as_ref() == Some(&found)
-                && let Some(changed) = difference(&found, &self.seen)
-            {
-                if !is_transcript(&changed) {
-                    self.seen = found;
-                    return changed;
+            let mut changed = differences(&found, &self.seen);
+            let was_running = std::mem::replace(&mut self.was_running, is_running.get());
+            if let Some(authors) = &mut self.authors {
+                self.seen = found;
+                for transcript in changed.extract_if(.., |file| is_transcript(file)) {
+                    self.seen.remove(transcript.as_os_str());
+                    self.transcripts.insert(transcript.into());
                 }
-                self.seen.remove(changed.as_os_str());
-                self.transcripts.insert(changed.into());
+                if let Some(change) = authors.judge(changed, was_running || is_running.get()) {
+                    return change;
+                }
+            } else if last.as_ref() == Some(&found) && !changed.is_empty() {
+                self.seen = found;
+                return Change::Edit(changed.remove(0));
+            } else {
+                last = Some(found);
             }
-            last = Some(found);
             sleep(interval).await;
         }
     }
@@ -128,6 +155,9 @@ impl FileChanges {
         let mut found = search(&self.roots, self.counts, usize::MAX);
         found.extend(search(&self.script_folders, may_hold_scripts, SCRIPT_DEPTH));
         found.extend(self.files.iter().filter_map(|file| Some((file.clone(), stamp_of(file)?))));
+        let members = self.workspace.iter().flat_map(fs::read_dir).flatten().flatten();
+        let manifests = members.map(|member| member.path().join("Cargo.toml"));
+        found.extend(manifests.filter_map(|file| Some((file.clone().into(), stamp_of(file)?))));
         found.retain(|file, _| !self.transcripts.contains(file));
         found
     }
@@ -163,8 +193,9 @@ fn is_transcript(file: &Path) -> bool {
     is_small && fs::read_to_string(file).is_ok_and(|text| text.contains(&announcement(file)))
 }
 
-fn difference(new: &SourceFiles, old: &SourceFiles) -> Option<PathBuf> {
-    new.keys().chain(old.keys()).find(|file| new.get(*file) != old.get(*file)).map(PathBuf::from)
+fn differences(new: &SourceFiles, old: &SourceFiles) -> Vec<PathBuf> {
+    let changed = new.keys().filter(|file| new.get(*file) != old.get(*file));
+    changed.chain(old.keys().filter(|file| !new.contains_key(*file))).map(PathBuf::from).collect()
 }
 
 fn stamp_of(path: impl AsRef<Path>) -> Option<Stamp> {
@@ -274,7 +305,8 @@ mod tests {
     }
 
     async fn has_changed(changes: &mut FileChanges) -> bool {
-        tokio::time::timeout(INTERVAL * 5, changes.next()).await.is_ok()
+        changes.was_running = false;
+        tokio::time::timeout(INTERVAL * 5, changes.next(&Cell::new(false))).await.is_ok()
     }
 
     #[tokio::test(start_paused = true)]
@@ -320,7 +352,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let [link, program, new] = ["link", "node", "new"].map(|name| folder.path().join(name));
         symlink("node", &link).unwrap();
-        let mut changes = FileChanges::of_program(vec![link], vec![]);
+        let mut changes = FileChanges::of_program(vec![], vec![link], vec![]);
         let rename = || {
             fs::copy(&program, &new)?;
             File::open(&new)?.set_modified(program.metadata()?.modified()?)?;
@@ -342,7 +374,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn by_products_in_a_watched_folder_are_not_changes() {
         let folder = tempfile::tempdir().unwrap();
-        let mut changes = FileChanges::of_program(vec![folder.path().to_owned()], vec![]);
+        let mut changes = FileChanges::of_program(vec![], vec![folder.path().to_owned()], vec![]);
         for file in ["__pycache__/peers.pyc", ".git/index", ".peers.py.swp", "peers.py~", "n1.log"]
         {
             edit(folder.path(), file);
@@ -355,9 +387,9 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_copy_of_the_output_of_watch_is_not_watched() {
         let folder = tempfile::tempdir().unwrap();
-        let mut changes = FileChanges::of_program(vec![folder.path().to_owned()], vec![]);
+        let mut changes = FileChanges::of_program(vec![], vec![folder.path().to_owned()], vec![]);
         edit(folder.path(), "out.txt");
-        let copy = changes.next().await;
+        let Change::Edit(copy) = changes.next(&Cell::new(true)).await else { panic!("an edit") };
         fs::write(&copy, announcement(&copy)).unwrap();
         assert!(!has_changed(&mut changes).await);
         edit(folder.path(), "settings.txt");
@@ -367,7 +399,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn scripts_near_a_script_are_changes_and_a_nodes_data_is_not() {
         let folder = tempfile::tempdir().unwrap();
-        let mut changes = FileChanges::of_program(vec![], vec![folder.path().to_owned()]);
+        let mut changes = FileChanges::of_program(vec![], vec![], vec![folder.path().to_owned()]);
         for (file, counts) in [
             ("peers.py", true),
             ("lib/raft/log.js", true),
@@ -375,6 +407,18 @@ mod tests {
             ("node_modules/uuid/index.js", false),
             ("a/b/c/far.py", false),
         ] {
+            edit(folder.path(), file);
+            assert_eq!(has_changed(&mut changes).await, counts, "{file}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_manifest_of_another_stage_is_watched_but_not_its_code() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut changes =
+            FileChanges { workspace: Some(folder.path().into()), ..watch(folder.path()) };
+        changes.seen = changes.poll();
+        for (file, counts) in [("other/Cargo.toml", true), ("other/src/lib.rs", false)] {
             edit(folder.path(), file);
             assert_eq!(has_changed(&mut changes).await, counts, "{file}");
         }

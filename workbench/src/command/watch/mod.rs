@@ -4,6 +4,7 @@
 //! stage's simulation, or the workbench itself. Killing these processes cancels the round.
 
 mod arguments;
+mod authors;
 mod changes;
 mod curriculum;
 mod enter;

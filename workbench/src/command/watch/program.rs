@@ -94,7 +94,7 @@ impl WatchedProgram {
     }
 
     /// The program's path. If the file is missing, returns all paths where it may appear, including those on the PATH.
-    fn candidates(&self) -> Vec<PathBuf> {
+    pub fn candidates(&self) -> Vec<PathBuf> {
         let file = &self.node.file;
         let path = env::var_os("PATH").filter(|_| file.components().count() == 1);
         let on_path = path.iter().flat_map(env::split_paths).map(|folder| folder.join(file));

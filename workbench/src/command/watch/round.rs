@@ -6,8 +6,10 @@
 
 use std::fs;
 use std::ops::ControlFlow;
+use std::pin::pin;
+use std::time::Duration;
 
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 use world::checker::Verdict;
 use world::error::{Error, WRONG_ARGUMENTS};
 use world::text::{counted, wrap};
@@ -18,6 +20,7 @@ use super::program::WatchedProgram;
 use super::round_outcome::{Observer, RoundKind, RoundOutcome, Took, not_valid};
 use super::subject::WatchSubject;
 use super::swept::Swept;
+use crate::command::jobs::Jobs;
 use crate::command::shrinking::RUN_AGAIN;
 use crate::command::status_line::status_message;
 use crate::command::subprocess::child::{self, Finished};
@@ -25,7 +28,12 @@ use crate::command::subprocess::stage_program::{StageProgram, read_outcomes};
 use crate::output::run_info::RunInfo;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::report::REPORT;
+use crate::run::rejections::Rejections;
+use crate::simulation::warnings::unnoticed_mistakes;
 use crate::store::Store;
+
+/// A longer build probably includes the workbench, which depends on crates that a stage can reconfigure, such as tokio.
+const SLOW_BUILD: Duration = Duration::from_secs(20);
 
 #[derive(Debug, Clone, Copy)]
 pub struct Round<'a, O> {
@@ -33,6 +41,7 @@ pub struct Round<'a, O> {
     pub setup: &'a RoundSetup,
     pub seeds: u64,
     pub first: u64,
+    pub jobs: Jobs,
     pub observer: &'a O,
     pub interruption: &'a Interruption,
 }
@@ -50,7 +59,18 @@ impl<O: Observer> Round<'_, O> {
         let observer = self.observer;
         observer.doing(&format!("building {}", stage.stage));
         let start = Instant::now();
-        let Finished { status, stderr: warnings, .. } = stage.build().await?;
+        let mut build = pin!(stage.build());
+        let built = match timeout(SLOW_BUILD, &mut build).await {
+            Ok(built) => built,
+            Err(_) => {
+                observer.doing(&format!(
+                    "building {}, and any crate whose features are new",
+                    stage.stage
+                ));
+                build.await
+            }
+        };
+        let Finished { status, stderr: warnings, .. } = built?;
         let building = start.elapsed();
         if !status.success() {
             return Ok(RoundOutcome::broken("It does not compile.", warnings));
@@ -213,7 +233,8 @@ impl<O: Observer> Round<'_, O> {
         let show = |line: &str| {
             status_message(line).into_iter().for_each(|doing| self.observer.doing(doing))
         };
-        let mut command = self.subject.command("shrink", &self.flags_of_run(seed));
+        let mut command =
+            self.subject.command("shrink", &[self.flags_of_run(seed), self.jobs.words()].concat());
         self.interruption.set_shrinking(true);
         let finished =
             child::run_observed(&mut command, &[], show, self.interruption.requested()).await;
@@ -264,7 +285,7 @@ impl<O: Observer> Round<'_, O> {
         show(swept);
         let start = Instant::now();
         let next = ["--seed".to_owned(), self.first.saturating_add(done).to_string()];
-        let flags = [&self.setup.flags[..], &next].concat();
+        let flags = [&self.setup.flags[..], &next, &self.jobs.words()].concat();
         let command = |flags: &[String]| self.subject.command("outcomes", flags);
         let ended = read_outcomes(command, &flags, seeds - done, |outcome| {
             swept.add(outcome);
@@ -288,10 +309,22 @@ impl<O: Observer> Round<'_, O> {
         if failing.is_some() || fails_now {
             return self.read_run(RoundKind::Invalid, story(&finished));
         }
-        let info = RunInfo::read(&Store::folder(&self.subject.store().join("latest")));
-        let caveats = info.map(|run| run.caveats).unwrap_or_default();
-        let text = caveats.iter().map(|caveat| wrap("", "", caveat) + "\n").collect();
-        self.read_run(RoundKind::Valid, text)
+        let store = Store::folder(&self.subject.store().join("latest"));
+        let text = RunInfo::read(&store).map(|info| {
+            let rejections = Rejections::unreadable_replies(&store, &info.nodes);
+            let mut text = unnoticed_mistakes(&info, &info.panics, &rejections).concat();
+            text.extend(info.caveats.iter().map(|caveat| wrap("", "", caveat) + "\n"));
+            let has_logs =
+                info.nodes.iter().any(|node| store.bytes(&format!("node-logs/{node}.log")) > 0);
+            if has_logs {
+                text += &format!(
+                    "The nodes' logs are on the page, and in {}\n",
+                    store.node_logs().display()
+                );
+            }
+            text
+        });
+        self.read_run(RoundKind::Valid, text.unwrap_or_default())
     }
 
     /// An outcome with the latest run's report. The caller adds the headline.

@@ -1,7 +1,9 @@
 //! The main loop of `watch`. After each change, it starts a *round* (build, sweep and shrink), and shows the round in
 //! the terminal and on a web page.
 
+use std::cell::Cell;
 use std::io::{self, IsTerminal};
+use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,8 +13,10 @@ use runner::console::print_stderr;
 use runner::run::ctrl_c::CtrlC;
 use tokio::time::sleep;
 use world::error::Error;
+use world::text::quoted;
 
-use super::changes::announcement;
+use super::authors::Change;
+use super::changes::{FileChanges, announcement};
 use super::curriculum::{Curriculum, RoundSetup};
 use super::enter::on_enter;
 use super::interruption::Interruption;
@@ -22,6 +26,7 @@ use super::round::Round;
 use super::round_outcome::{Observer, RoundKind, RoundOutcome};
 use super::subject::WatchSubject;
 use crate::command::exit::print;
+use crate::command::jobs::Jobs;
 use crate::command::status_line::StatusLine;
 use crate::command::{process_sweep, progress};
 use crate::http::LocalServer;
@@ -37,6 +42,7 @@ pub struct Watch {
     /// The value of `--seeds`. If it is `None`, the number of seeds depends on the challenge.
     pub seeds: Option<u64>,
     pub first: u64,
+    pub jobs: Jobs,
     /// The lab, an interactive view of a simulation. `None` for an external program, because only a stage has a lab.
     pub lab: Option<Arc<Lab>>,
     pub begins_in_lab: bool,
@@ -83,7 +89,12 @@ impl Watch {
             // Dropping the round at the end of this block kills the programs that it started.
             let next = {
                 let interruption = Interruption::default();
-                let mut round = pin!(self.round_with_retries(&curriculum, &page, &interruption));
+                let is_running = Cell::new(true);
+                let mut round = pin!(async {
+                    let ended = self.round_with_retries(&curriculum, &page, &interruption).await;
+                    is_running.set(false);
+                    ended
+                });
                 tokio::select! {
                     biased;
                     () = ctrl_c.pressed() => {
@@ -96,9 +107,7 @@ impl Watch {
                         }
                         return Ok(0);
                     }
-                    changed = changes.next() => {
-                        // Print which file changed. A node that writes to a watched file keeps restarting the round,
-                        // and the file's name helps the user to notice that.
+                    changed = next_edit(&mut changes, &is_running) => {
                         if matches!(self.subject, WatchSubject::Program(_)) {
                             print_headline(&announcement(&changed))?;
                         }
@@ -153,7 +162,20 @@ impl Watch {
         page.start_round(&subject.name(), setup.challenge.as_deref());
         let observer = &Observers { page, lab: lab.as_deref(), progress: StatusLine::new() };
         let (seeds, first) = (self.seeds(setup), *first);
-        Round { subject, setup, seeds, first, observer, interruption }.run().await
+        Round { subject, setup, seeds, first, jobs: self.jobs, observer, interruption }.run().await
+    }
+}
+
+/// Waits until the user changes a file. Meanwhile, names each file that turns out to be written by the nodes.
+async fn next_edit(changes: &mut FileChanges, is_running: &Cell<bool>) -> PathBuf {
+    loop {
+        match changes.next(is_running).await {
+            Change::Edit(file) => return file,
+            Change::Output(file) => print_stderr(&format!(
+                "The program writes to {}, so changes to that file during a sweep are ignored.",
+                quoted(file.display())
+            )),
+        }
     }
 }
 

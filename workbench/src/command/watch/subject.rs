@@ -113,7 +113,7 @@ impl WatchSubject {
                 let names = if names.is_empty() { program.name() } else { names };
                 let folders = program.script_folders();
                 let scripts = if folders.is_empty() { "" } else { ", or to a script nearby" };
-                let changes = FileChanges::of_program(paths, folders);
+                let changes = FileChanges::of_program(program.candidates(), paths, folders);
                 (changes, format!("after every change to {names}{scripts}"))
             }
         }
