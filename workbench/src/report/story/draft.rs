@@ -130,10 +130,9 @@ impl<'a> Source<'a> {
         });
         messages
             .retain(|message| period.as_ref().is_none_or(|period| period.contains(message.sent)));
-        let failing: Vec<usize> = failing.map(|(_, invoked, _)| invoked.index).collect();
-        let omitted_finals = OmittedFinals::of(history, &failing);
+        let omitted_finals = OmittedFinals::of(message_window, history);
         if let Some(omitted) = &omitted_finals {
-            messages.retain(|message| omitted.keeps_message(message.sent));
+            messages.retain(|message| omitted.keeps(message));
         }
         let is_about_value = violation
             .as_ref()
@@ -145,7 +144,7 @@ impl<'a> Source<'a> {
             history,
             past: has_past.then(|| CausalPast::of(&messages, &symptoms)),
             messages,
-            failing,
+            failing: failing.map(|(_, invoked, _)| invoked.index).collect(),
             omitted_finals,
             symptoms,
             txn_keys: paragraph.iter().flat_map(calls::keys_named_in).collect(),
@@ -202,8 +201,10 @@ impl<'a> Source<'a> {
         let importance = if is_crowded { Importance::Ordinary } else { importance };
         lines.extend(operations::lines(message_window, history, |invoked| {
             match failing.contains(&invoked.index) {
+                _ if self.omitted_finals.as_ref().is_some_and(|finals| finals.omits(invoked)) => {
+                    None
+                }
                 true => Some(Importance::Essential),
-                false if invoked.is_final && self.omitted_finals.is_some() => None,
                 false => self.shows(invoked.time).then_some(importance),
             }
         }));

@@ -2,39 +2,64 @@
 //!
 //! Shrinking can't remove final requests, so they could fill most of a smallest run.
 
+use std::ops::Range;
+
+use world::compact::SortCompact;
 use world::record::history::{Event, History};
 use world::text::counted;
-use world::time::Time;
+
+use super::operations::is_request;
+use crate::report::message_window::{Message, MessageWindow};
 
 /// A story shows this many final requests that aren't cited. If there are more, it shows none of them.
 const MAX_UNCITED: usize = 3;
 
 pub struct OmittedFinals {
-    /// When the final phase starts.
-    start: Time,
-    /// The periods in which a cited final request was in flight.
-    cited: Vec<[Time; 2]>,
-    count: usize,
+    /// The indices of the omitted invocations.
+    omitted: Vec<usize>,
+    /// The ID of the final phase's first message.
+    first_message: u64,
+    /// For each cited final request, the IDs of the messages that were sent while it was in flight.
+    in_flight: Vec<Range<u64>>,
 }
 
 impl OmittedFinals {
-    /// `failing` has the invocations that are part of the violation. Returns `None` if nothing is omitted.
-    pub fn of(history: &History, failing: &[usize]) -> Option<OmittedFinals> {
-        let finals = || history.pairs().filter(|(_, invoked, _)| invoked.is_final);
-        let end = |completed: Option<&Event>| completed.map_or(Time::MAX, |event| event.time);
-        let cited = finals().filter(|(_, invoked, _)| failing.contains(&invoked.index));
-        let cited: Vec<_> = cited.map(|(_, invoked, done)| [invoked.time, end(done)]).collect();
-        let (start, count) = (finals().next()?.1.time, finals().count() - cited.len());
-        let applies = history.judgement().is_some() && !failing.is_empty() && count > MAX_UNCITED;
-        applies.then_some(OmittedFinals { start, cited, count })
+    /// Returns `None` if nothing is omitted.
+    pub fn of(window: &MessageWindow, history: &History) -> Option<OmittedFinals> {
+        let cited = &history.judgement()?.objection.as_ref()?.operations;
+        let mut messages: Vec<&Message> = window.messages.iter().collect();
+        messages.sort_compact_by_key(|message| message.id);
+        let (mut omitted, mut in_flight, mut first_message) = (vec![], vec![], None);
+        // Each operation sends one request, so the requests are in the order of the operations.
+        let mut rest = messages.iter();
+        for (index, (_, invoked, _)) in history.pairs().enumerate() {
+            let request = rest.find(|message| is_request(message, invoked.f))?;
+            if !invoked.is_final {
+                continue;
+            }
+            first_message.get_or_insert(request.id);
+            if cited.contains(&index) {
+                let reply = rest.clone().find(|message| message.dest == request.src);
+                in_flight.push(request.id..reply.map_or(u64::MAX, |reply| reply.id));
+            } else {
+                omitted.push(invoked.index);
+            }
+        }
+        let applies = !cited.is_empty() && omitted.len() > MAX_UNCITED;
+        applies.then_some(OmittedFinals { omitted, first_message: first_message?, in_flight })
     }
 
-    /// Whether a message that was sent at `time` can belong to an operation that is shown.
-    pub fn keeps_message(&self, time: Time) -> bool {
-        time < self.start || self.cited.iter().any(|[from, to]| (from..=to).contains(&&time))
+    pub fn omits(&self, invoked: &Event) -> bool {
+        self.omitted.contains(&invoked.index)
+    }
+
+    /// Whether a message can belong to an operation that is shown.
+    pub fn keeps(&self, message: &Message) -> bool {
+        message.id < self.first_message
+            || self.in_flight.iter().any(|ids| ids.contains(&message.id))
     }
 
     pub fn remark(&self) -> String {
-        format!("and {}, with their messages", counted(self.count, "other final request"))
+        format!("and {}, with their messages", counted(self.omitted.len(), "other final request"))
     }
 }

@@ -8,7 +8,7 @@ use toml::de::{DeTable, DeValue};
 use super::name::crate_name;
 use crate::build::simulation_of;
 use crate::toml_path::value_at;
-use crate::workspace::{STAGE_TABLE, challenge_comment};
+use crate::workspace::{CHALLENGE_COMMENT, STAGE_TABLE, challenge_comment};
 
 const PREVIOUS_COMMENT: &str = "# The baseline for `make diff` and `make compare`.";
 
@@ -58,8 +58,9 @@ impl Manifest {
         let path = format!("{STAGE_TABLE}.flags");
         let flags = format!("$({challenge}) {more}").trim_end().to_owned();
         let comment = challenge_comment(challenge);
-        if let Some(old) = self.string(&path) {
-            let old = old.split(['(', ')']).nth(1).unwrap_or_default();
+        // The old comment may name any challenge, because the reader may have rewritten the flags since.
+        let old = self.0.split_once(CHALLENGE_COMMENT).and_then(|(_, rest)| rest.split_once('.'));
+        if let Some((old, _)) = old {
             self.0 = self.0.replacen(&challenge_comment(old), &comment, 1);
         }
         self.set(&path, &flags);

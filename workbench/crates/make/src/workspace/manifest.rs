@@ -88,7 +88,10 @@ fn with_challenge(text: &str, challenge: &str) -> Option<String> {
     Some(format!("{before}{opening}$({challenge}){more}{after}"))
 }
 
+/// The start of a `challenge_comment`.
+pub(crate) const CHALLENGE_COMMENT: &str = "# Its challenge: the flags of ";
+
 /// The first sentence of the comment that `make new` writes above `flags` in a stage's `Cargo.toml`.
 pub(crate) fn challenge_comment(challenge: &str) -> String {
-    format!("# Its challenge: the flags of {challenge}.")
+    format!("{CHALLENGE_COMMENT}{challenge}.")
 }

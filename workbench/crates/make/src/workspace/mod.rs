@@ -19,7 +19,7 @@ use self::lines::TARGETS;
 pub use self::lines::challenges_file;
 pub(crate) use self::lines::remove_lines;
 pub use self::manifest::set_challenge;
-pub(crate) use self::manifest::{STAGE_TABLE, challenge_comment};
+pub(crate) use self::manifest::{CHALLENGE_COMMENT, STAGE_TABLE, challenge_comment};
 pub use self::solution::Solution;
 use self::stage_crate::BOOK_STAGES;
 pub use self::stage_crate::StageCrate;
