@@ -5,6 +5,7 @@ use std::fmt::{self, Debug};
 use std::hash::Hash;
 use std::time::Duration;
 
+use world::checker::linearizability::{Access, Call};
 use world::names::NodeNames;
 use world::record::history::{self as record, Failure, Kind, Process};
 use world::record::judgement::{Objection, ObjectionKind};
@@ -12,7 +13,7 @@ use world::time::Time;
 
 use super::Workload;
 use super::bodies::{decode_request, decode_response};
-use super::linearizability::{Call, SearchResult, search};
+use super::linearizability::{Rejection, SearchResult, search};
 
 /// Every operation of a run.
 pub struct History<W: Workload> {
@@ -86,7 +87,7 @@ impl<W: Workload> Operation<W> {
 
     /// Whether this operation ended before `other` started. An operation with an unknown outcome never ends.
     pub fn precedes(&self, other: &Operation<W>) -> bool {
-        self.call.end.is_some_and(|end| end < other.call.start)
+        self.call.end < other.call.start
     }
 }
 
@@ -117,7 +118,7 @@ impl<W: Workload> History<W> {
                 start: invoked.time.since(Time::ZERO),
                 is_final: invoked.is_final,
                 index,
-                call: Call { start: invoked.index, end: ended.map(|event| event.index) },
+                call: Call::new(invoked.index, ended.map(|event| event.index), Access::Opaque),
             });
         }
         Ok(History { operations, max_search_steps })
@@ -141,6 +142,9 @@ impl<W: Workload> History<W> {
     ///
     /// If an operation's outcome is unknown, `step` gets `None` as the response, and should apply the operation anyway.
     /// The search also tries orders without that operation. Operations that definitely failed are skipped.
+    ///
+    /// The search explores equal states only once. It takes two states to be equal if both their `Hash` and their
+    /// `Debug` output are equal, so derive at least one of these traits.
     ///
     /// The search can take exponential time. After `--max-search-steps` steps, the verdict is unknown.
     pub fn check_model<State: Clone + Hash + Debug>(
@@ -169,12 +173,14 @@ impl<W: Workload> History<W> {
             let step = |state: &mut State, index: usize| {
                 step(state, &operations[index].request, operations[index].response())
             };
-            match search(&calls, initial.clone(), step, self.max_search_steps) {
+            match search(&calls, &initial, step, self.max_search_steps) {
                 SearchResult::Linearizable => {}
                 SearchResult::Unfinished => unfinished = Err(self.unfinished_search()),
-                SearchResult::Stuck { changes, state, rejected } => {
-                    let cited = changes.iter().chain([&rejected]).map(|index| operations[*index]);
-                    return Err(cited.fold(model_violation(changes.len(), &state), Violation::with));
+                SearchResult::Stuck(Rejection { evidence, state, rejected }) => {
+                    let cited = evidence.iter().chain([&rejected]).map(|index| operations[*index]);
+                    return Err(
+                        cited.fold(model_violation(evidence.len(), &state), Violation::with)
+                    );
                 }
             }
         }

@@ -1,192 +1,180 @@
-//! Searches for a linearization: an order of the operations that respects real time, and that a model accepts.
+//! Runs the search for a linearization with a user's model, and finds the operations that show a violation.
 //!
-//! The search is depth-first, and visits the responses in order of arrival. An operation must take effect before its
-//! response. So at each response, the search first tries the operation that has just ended. If the model rejects that
-//! operation, the search applies a concurrent operation, and tries again. In this example, a register starts at 0:
+//! The search explores equal states only once, but a model's state doesn't have to implement `Eq`. Its `Hash` is no
+//! substitute: a hand-written one may hash only the length of a map. Confusing two states would make the search skip
+//! an order that works, and blame a correct server. There are two safeguards:
 //!
-//! ```text
-//! write 1   |------------------|
-//! read: 1       |-------|
-//!                       ^ the first response. The model rejects the read, so the write is applied before it.
-//! ```
-//!
-//! Different orders often reach the same *configuration*: the same applied operations and model state. The search
-//! explores it only once. This is the just-in-time algorithm from Lowe, "Testing for linearizability" (2017).
-//!
-//! An operation with an unknown outcome, such as a write that timed out, may be applied at any later time, or never.
-//! Suppose that two orders reach the same point in the history with the same state, but only the second order has
-//! applied that write. The first order can still apply the write later, so it has all the options of the second.
-//! If the search has already explored the first order, it skips the second.
+//! - A state's fingerprint covers both its `Hash` and its `Debug` output, so one faithful implementation is enough.
+//! - Before a violation is reported, a second search looks for a linearization without comparing states at all. It can
+//!   take much longer, so it has a lower step limit.
 
-use std::collections::BTreeMap;
+use std::cell::Cell;
+use std::fmt::{self, Debug, Write};
 use std::hash::{DefaultHasher, Hash, Hasher};
+
+use world::checker::linearizability::{self, Call, Model, Outcome};
 
 /// How many state-changing operations to report when the search gets stuck.
 const MAX_CHANGES: usize = 3;
 
-/// The positions of an operation's request and response in the history. `end` is `None` if the outcome is unknown.
-#[derive(Debug, Clone, Copy)]
-pub struct Call {
-    pub start: usize,
-    pub end: Option<usize>,
-}
+/// The step limit of the second search, for each operation.
+const STEPS_TO_CONFIRM: u64 = 200;
 
-/// The result of [`search`]. Operations are identified by their index in the list of calls.
+/// The result of [`search`].
 pub enum SearchResult<State> {
     Linearizable,
-    /// No order gets past the response of the operation `rejected`. The other fields describe one order that got stuck
-    /// there: `state` is the model's last state, and `changes` lists the last few operations that changed the state.
-    Stuck {
-        changes: Vec<usize>,
-        state: State,
-        rejected: usize,
-    },
+    Stuck(Rejection<State>),
     Unfinished,
 }
 
-/// How far the search has advanced in the history.
-#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-struct Frontier {
-    /// How many responses the search has moved past.
-    responses: usize,
-    /// The operations that have been applied, but whose responses come later. Sorted.
-    early: Vec<usize>,
-}
-
-/// One level of the depth-first search.
-struct Branch<State> {
-    frontier: Frontier,
-    /// The operations with an unknown outcome that have been applied. Sorted.
-    used: Vec<usize>,
-    state: State,
-    /// The operation that was applied to reach this branch. `None` if that operation left the state unchanged.
-    change: Option<usize>,
-    /// How many of the candidates for the next operation have been tried.
-    tried: usize,
-}
-
-struct Timeline {
-    /// For each response, the operations that are in progress when it arrives. The response's own operation comes
-    /// first. Operations with an unknown outcome are not included.
-    open: Vec<Vec<usize>>,
-    /// The operations with an unknown outcome, in order of their requests.
-    unknown: Vec<usize>,
+/// One order that gets as far as any other. Operations are identified by their index in the list of calls.
+pub struct Rejection<State> {
+    /// The last few operations that changed the state, and the operations that force them into the order.
+    pub evidence: Vec<usize>,
+    /// The model's last state.
+    pub state: State,
+    /// The operation whose response no order gets past.
+    pub rejected: usize,
 }
 
 /// Searches for a linearization of `calls`, which must be sorted by `start`. `step` applies the operation with a given
 /// index, and returns whether the model accepts it.
-pub fn search<State: Clone + Hash>(
+pub fn search<State: Clone + Hash + Debug>(
     calls: &[Call],
-    initial: State,
+    initial: &State,
     step: impl Fn(&mut State, usize) -> bool,
     max_steps: u64,
 ) -> SearchResult<State> {
-    let timeline = Timeline::new(calls);
-    let mut visited = Visited::default();
-    visited.insert(&Frontier::default(), fingerprint(&initial), &[]);
-    let frontier = Frontier::default();
-    let mut stack = vec![Branch { frontier, used: vec![], state: initial, change: None, tried: 0 }];
-    // The dead end that is furthest into the history, with the number of responses before it.
-    let mut furthest: Option<(usize, SearchResult<State>)> = None;
-    while let Some(branch) = stack.last_mut() {
-        let responses = branch.frontier.responses;
-        let Some(open) = timeline.open.get(responses) else { return SearchResult::Linearizable };
-        let Some(operation) = timeline.candidate(calls, open, branch.tried) else {
-            stack.pop();
-            continue;
-        };
-        branch.tried += 1;
-        visited.work += 1;
-        if visited.work > max_steps {
-            return SearchResult::Unfinished;
-        }
-        if branch.frontier.early.contains(&operation) || branch.used.contains(&operation) {
-            continue;
-        }
-        let mut state = branch.state.clone();
-        if step(&mut state, operation) {
-            let (mut frontier, mut used) = (branch.frontier.clone(), branch.used.clone());
-            let applied =
-                if calls[operation].end.is_some() { &mut frontier.early } else { &mut used };
-            applied.insert(applied.partition_point(|other| *other < operation), operation);
-            timeline.pass_responses(&mut frontier);
-            let print = fingerprint(&state);
-            let change = (print != fingerprint(&branch.state)).then_some(operation);
-            if visited.insert(&frontier, print, &used) {
-                stack.push(Branch { frontier, used, state, change, tried: 0 });
+    let run = |serial_numbers, max_steps| {
+        let model = UserModel { step: &step, serial_numbers };
+        linearizability::search(calls, &model, initial.clone(), max_steps)
+    };
+    let outcome = match run(None, max_steps) {
+        stuck @ Outcome::Stuck { .. } => {
+            match run(Some(Cell::new(0)), max_steps.min(STEPS_TO_CONFIRM * calls.len() as u64)) {
+                Outcome::GivenUp => stuck,
+                confirmed => confirmed,
             }
-        } else if operation == open[0]
-            && furthest.as_ref().is_none_or(|(most, _)| responses > *most)
-        {
-            let state = branch.state.clone();
-            let recent = stack.iter().rev().filter_map(|branch| branch.change).take(MAX_CHANGES);
-            let mut changes: Vec<usize> = recent.collect();
-            changes.reverse();
-            furthest =
-                Some((responses, SearchResult::Stuck { changes, state, rejected: operation }));
         }
+        outcome => outcome,
+    };
+    match outcome {
+        Outcome::Linearizable(_) => SearchResult::Linearizable,
+        Outcome::Stuck { rejected, orders } => {
+            let model = UserModel { step: &step, serial_numbers: None };
+            SearchResult::Stuck(model.explain(calls, initial, &orders[0], rejected))
+        }
+        _ => SearchResult::Unfinished,
     }
-    furthest.map_or(SearchResult::Unfinished, |(_, stuck)| stuck)
 }
 
-impl Timeline {
-    fn new(calls: &[Call]) -> Timeline {
-        let ends = calls.iter().enumerate().filter_map(|(index, call)| Some((call.end?, index)));
-        let (mut known, unknown): (Vec<usize>, _) =
-            (0..calls.len()).partition(|index| calls[*index].end.is_some());
-        known.reverse();
-        let (mut open, mut running) = (vec![], vec![]);
-        for (end, ending) in ends.collect::<BTreeMap<_, _>>() {
-            while let Some(next) = known.pop_if(|next| calls[*next].start < end) {
-                running.push(next);
+struct UserModel<'a, State> {
+    step: &'a dyn Fn(&mut State, usize) -> bool,
+    /// If set, each state gets the next number as its fingerprint, so that no two states count as equal.
+    serial_numbers: Option<Cell<u128>>,
+}
+
+impl<State: Clone + Hash + Debug> Model for UserModel<'_, State> {
+    type State = State;
+
+    fn apply(&self, state: &State, call: usize) -> Option<State> {
+        let mut state = state.clone();
+        (self.step)(&mut state, call).then_some(state)
+    }
+
+    /// A fingerprint saves keeping a copy of every state. With 128 bits, an accidental collision is out of reach.
+    fn fingerprint(&self, state: &State) -> u128 {
+        if let Some(next) = &self.serial_numbers {
+            return next.replace(next.get() + 1);
+        }
+        let mut hasher = WideHasher::new();
+        state.hash(&mut hasher);
+        // Only the user's `Debug` can fail, and what it has written until then still helps.
+        let _ = write!(hasher, "{state:?}");
+        hasher.finish_wide()
+    }
+}
+
+impl<State: Clone + Hash + Debug> UserModel<'_, State> {
+    fn explain(
+        &self,
+        calls: &[Call],
+        initial: &State,
+        order: &[usize],
+        rejected: usize,
+    ) -> Rejection<State> {
+        // Each change is a position in `order`, with the state before it.
+        let (mut state, mut changes) = (initial.clone(), vec![]);
+        for (position, &call) in order.iter().enumerate() {
+            if let Some(after) = self.apply(&state, call)
+                && self.fingerprint(&after) != self.fingerprint(&state)
+            {
+                changes.push((position, std::mem::replace(&mut state, after)));
+                changes.drain(..changes.len().saturating_sub(MAX_CHANGES));
             }
-            running.retain(|operation| *operation != ending);
-            open.push([&[ending], &running[..]].concat());
         }
-        Timeline { open, unknown }
-    }
-
-    fn candidate(&self, calls: &[Call], open: &[usize], tried: usize) -> Option<usize> {
-        let has_started = |operation: &&usize| Some(calls[**operation].start) < calls[open[0]].end;
-        open.get(tried)
-            .or_else(|| self.unknown.get(tried - open.len()).filter(has_started))
-            .copied()
-    }
-
-    /// Moves past every response whose operation has been applied.
-    fn pass_responses(&self, frontier: &mut Frontier) {
-        while let Some(open) = self.open.get(frontier.responses)
-            && let Ok(index) = frontier.early.binary_search(&open[0])
-        {
-            frontier.early.remove(index);
-            frontier.responses += 1;
+        let mut positions = vec![];
+        for (position, before) in changes {
+            positions.push(position);
+            // If the change hadn't ended yet, a reader wonders why it can't come later, or never.
+            if calls[order[position]].end > calls[rejected].start {
+                positions.extend(self.first_dependent(calls, order, position, before));
+            }
         }
+        positions.sort_unstable();
+        positions.dedup();
+        let evidence = positions.into_iter().map(|position| order[position]).collect();
+        Rejection { evidence, state, rejected }
+    }
+
+    /// The position of the first response in `order` that the model rejects if the operation at `omitted` is missing.
+    /// `state` is the state before that operation.
+    fn first_dependent(
+        &self,
+        calls: &[Call],
+        order: &[usize],
+        omitted: usize,
+        mut state: State,
+    ) -> Option<usize> {
+        for (position, &call) in order.iter().enumerate().skip(omitted + 1) {
+            match self.apply(&state, call) {
+                Some(after) => state = after,
+                None if calls[call].is_optional => {}
+                None => return Some(position),
+            }
+        }
+        None
     }
 }
 
-/// The configurations that the search has reached, and the work that it has done.
-#[derive(Default)]
-struct Visited {
-    /// The recorded visits to each frontier and state hash. Each visit is stored as its `Branch::used` set.
-    used: BTreeMap<(Frontier, u64), Vec<Vec<usize>>>,
-    work: u64,
-}
+/// A 128-bit hash of bytes and text, made of two 64-bit hashes with different prefixes.
+struct WideHasher([DefaultHasher; 2]);
 
-impl Visited {
-    /// Records a visit. Returns false instead if this frontier and state were already reached with a subset of `used`.
-    fn insert(&mut self, frontier: &Frontier, state: u64, used: &[usize]) -> bool {
-        let earlier = self.used.entry((frontier.clone(), state)).or_default();
-        let is_subset = |set: &Vec<usize>| set.iter().all(|one| used.binary_search(one).is_ok());
-        let subset = earlier.iter().position(is_subset);
-        self.work += subset.unwrap_or(earlier.len()) as u64;
-        earlier.extend(subset.is_none().then(|| used.to_vec()));
-        subset.is_none()
+impl WideHasher {
+    fn new() -> WideHasher {
+        let mut halves = [DefaultHasher::new(), DefaultHasher::new()];
+        halves[1].write_u8(1);
+        WideHasher(halves)
+    }
+
+    fn finish_wide(&self) -> u128 {
+        u128::from(self.0[0].finish()) << 64 | u128::from(self.0[1].finish())
     }
 }
 
-/// A 64-bit hash that stands in for a state, so that a long search doesn't keep a copy of every state.
-fn fingerprint(state: &impl Hash) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    state.hash(&mut hasher);
-    hasher.finish()
+impl Hasher for WideHasher {
+    fn write(&mut self, bytes: &[u8]) {
+        self.0.iter_mut().for_each(|half| half.write(bytes));
+    }
+
+    fn finish(&self) -> u64 {
+        self.0[0].finish()
+    }
+}
+
+impl Write for WideHasher {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        self.write(text.as_bytes());
+        Ok(())
+    }
 }

@@ -1,5 +1,8 @@
 //! The search for a linearization of a user's model, compared with the checker of `lin-kv`.
 
+use std::fmt;
+use std::hash::{Hash, Hasher};
+
 use rand::RngExt;
 use rand::rngs::StdRng;
 use serde::{Deserialize, Serialize};
@@ -37,11 +40,13 @@ impl Workload for Registers {
     }
 
     fn check(history: &History<Self>) -> Result<(), Violation> {
-        history.check_model_by_key(Request::key, None, |held, request, response| {
-            let read = response.and_then(|response| response.value);
-            request.apply(held) && read.is_none_or(|read| Some(read) == *held)
-        })
+        history.check_model_by_key(Request::key, None, step)
     }
+}
+
+fn step(held: &mut Option<u8>, request: &Request, response: Option<&Response>) -> bool {
+    let read = response.and_then(|response| response.value);
+    request.apply(held) && read.is_none_or(|read| Some(read) == *held)
 }
 
 impl Request {
@@ -142,23 +147,22 @@ fn histories(
     histories
 }
 
-fn judge(flags: &str) -> impl Fn(&record::History) -> Verdict {
-    let _ = Stage::with_flags("", "").with_workload::<Registers>();
-    let options: Options = format!("-w registers {flags}").parse().unwrap();
+fn judge<W: Workload>(flags: &str) -> Box<dyn Fn(&record::History) -> Judgement> {
+    let _ = Stage::with_flags("", "").with_workload::<W>();
+    let options: Options = format!("-w {} {flags}", W::NAME).parse().unwrap();
     let workload = options.plan(1).unwrap().custom_workload.unwrap();
-    move |history| {
+    Box::new(move |history| {
         Judgement::new("", workload.judge(history, &options.nodes, &options.workload_options))
-            .verdict()
-    }
+    })
 }
 
 #[test]
 fn a_model_of_registers_gets_the_verdicts_of_lin_kv() {
-    let (judge, mut invalid) = (judge(""), 0);
+    let (judge, mut invalid) = (judge::<Registers>(""), 0);
     for seed in 0..1_000 {
         let [custom, built_in] = histories(seed, 50, 1 + seed as usize % 7, 0.07);
         let expected = lin_kv::check(&built_in, 1_000_000).verdict();
-        assert_eq!(judge(&custom), expected, "seed {seed}");
+        assert_eq!(judge(&custom).verdict(), expected, "seed {seed}");
         assert_ne!(expected, Verdict::Unknown, "seed {seed}");
         invalid += usize::from(expected == Verdict::Invalid);
     }
@@ -168,11 +172,73 @@ fn a_model_of_registers_gets_the_verdicts_of_lin_kv() {
 #[test]
 fn a_long_history_with_many_timeouts_is_decided() {
     let [custom, _] = histories(1, 3_000, 5, 0.0);
-    assert_eq!(judge("")(&custom), Verdict::Valid);
+    assert_eq!(judge::<Registers>("")(&custom).verdict(), Verdict::Valid);
 }
 
 #[test]
 fn the_verdict_is_unknown_beyond_the_limit_of_work() {
     let [custom, _] = histories(1, 500, 100, 0.5);
-    assert_eq!(judge("--max-search-steps 10000")(&custom), Verdict::Unknown);
+    assert_eq!(judge::<Registers>("--max-search-steps 10000")(&custom).verdict(), Verdict::Unknown);
+}
+
+/// A register whose `Hash` ignores its value. So does its `Debug` output, unless `IS_SHOWN`.
+#[derive(Clone)]
+struct Blurred<const IS_SHOWN: bool>(Option<u8>);
+
+impl<const IS_SHOWN: bool> Hash for Blurred<IS_SHOWN> {
+    fn hash<H: Hasher>(&self, _hasher: &mut H) {}
+}
+
+impl<const IS_SHOWN: bool> fmt::Debug for Blurred<IS_SHOWN> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?}", self.0.filter(|_| IS_SHOWN))
+    }
+}
+
+impl<const IS_SHOWN: bool> Workload for Blurred<IS_SHOWN> {
+    const NAME: &str = if IS_SHOWN { "weak-hash" } else { "weak-hash-and-debug" };
+    type Request = Request;
+    type Response = Response;
+
+    fn generate(number: u64, random: &mut Random) -> Request {
+        Registers::generate(number, random)
+    }
+
+    fn check(history: &History<Self>) -> Result<(), Violation> {
+        history.check_model_by_key(Request::key, Self(None), |held, request, response| {
+            step(&mut held.0, request, response)
+        })
+    }
+}
+
+#[test]
+fn states_with_the_same_hash_are_not_confused() {
+    let judges = [judge::<Blurred<true>>(""), judge::<Blurred<false>>("")];
+    for seed in 0..100 {
+        for (judge, operations) in judges.iter().zip([200, 16]) {
+            let [custom, _] = histories(seed, operations, 5, 0.0);
+            assert_eq!(judge(&custom).verdict(), Verdict::Valid, "seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn a_violation_cites_the_read_that_shows_an_unanswered_write_to_have_taken_effect() {
+    let mut history = record::History::new();
+    let (read, write) = (Request::Read { key: 0 }, |value| Request::Write { key: 0, value });
+    let returning = |value: u8| Ok(Value::Json(json!({"value": value})));
+    let operations = [
+        (write(1), returning(1)),
+        (write(2), Err((Kind::Info, Failure::Timeout))),
+        (read, returning(2)),
+        (read, returning(2)),
+        (read, returning(1)),
+    ];
+    for (process, (request, outcome)) in (0..).zip(operations) {
+        let (f, [argument, _]) = request.forms();
+        let id = history.invoke(Time::ZERO, process, 0, f, Value::Json(argument), false);
+        history.complete(id, Time::ZERO, outcome);
+    }
+    let objection = judge::<Registers>("")(&history).objection.expect("a violation");
+    assert_eq!(objection.operations, [0, 1, 2, 4]);
 }

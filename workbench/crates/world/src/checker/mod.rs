@@ -3,6 +3,7 @@
 pub mod availability;
 pub mod exceptions;
 mod finding;
+pub mod linearizability;
 pub mod net;
 mod quantiles;
 pub mod stats;

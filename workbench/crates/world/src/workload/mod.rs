@@ -11,6 +11,7 @@ mod echo;
 pub mod explanation;
 mod g_set;
 pub mod grid;
+pub mod imported;
 pub mod kafka;
 pub mod lin_kv;
 mod options;
@@ -40,6 +41,7 @@ use serde_json::value::RawValue;
 pub use session::{FinalOperations, Request, Session};
 pub use set::ValueOperation;
 pub use shown_offset::{OffsetContent, ReadOffsets, ShownOffset};
+pub use txn::check_imported as check_imported_transactions;
 pub use unique_ids::{DuplicatedId, Issued, UniqueIdsResults};
 
 #[doc(hidden)]

@@ -51,7 +51,8 @@ pub struct WorkloadOptions {
         default_missing_value = "true")]
     pub committed_offsets: bool,
 
-    /// The maximum number of steps in the search for a linearization of one key (not in Maelstrom) [default: 1000000]
+    /// The maximum number of steps in the search for a linearization of one key (not in Maelstrom) [default: 1000000,
+    /// plus 100 per operation]
     #[arg(long, value_name = "N", value_parser = whole(0..=u64::MAX))]
     pub max_search_steps: Option<u64>,
 }
@@ -121,7 +122,7 @@ impl WorkloadOptions {
         self.min_txn_length.unwrap_or(1)
     }
 
-    /// The step limit for one key's linearizability search. If the search exceeds it, the key's verdict is unknown.
+    /// The step limit for one key's linearizability search, without the default's allowance for each operation.
     pub fn max_search_steps(&self) -> u64 {
         self.max_search_steps.unwrap_or(1_000_000)
     }

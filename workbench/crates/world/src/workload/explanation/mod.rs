@@ -322,7 +322,7 @@ impl Paragraph {
         self.lines.push(text);
     }
 
-    fn wrapped(&self) -> String {
+    pub(super) fn wrapped(&self) -> String {
         let lines = self.lines.iter().map(|line| wrap("  ", "    ", line));
         let grid = self.grid.iter().map(Grid::to_string).collect::<String>();
         let grid = grid.lines().map(|line| format!("    {line}\n"));

@@ -18,6 +18,7 @@ use crate::record::partitions::PartitionRecord;
 use crate::text::counted;
 use crate::workload::checks::{Check, CombinedResults, Priority};
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
+use crate::workload::imported::Notation;
 use crate::workload::{Explanation, WorkloadResults};
 
 pub(super) fn add(
@@ -29,7 +30,8 @@ pub(super) fn add(
     let keys = keys.iter().filter(|(key, _)| results.keys[*key].verdict != Verdict::Invalid);
     let mut errors = vec![];
     for (key, operations) in keys {
-        let show = |operation: &KeyOperation| ShownOperation::new(operation, nodes);
+        let show =
+            |operation: &KeyOperation| ShownOperation::new(operation, nodes, &Notation::default());
         errors.extend(errors::judge(operations).filter_map(|(failed, proof)| {
             let code = failed.completion?.failure.as_ref()?.code()?;
             Some(FalseError { key: *key, code, proof: show(proof?), failed: show(failed) })

@@ -4,6 +4,7 @@ mod check;
 mod client;
 mod explain;
 mod false_errors;
+mod imported;
 mod results;
 
 use std::collections::BTreeSet;
@@ -14,7 +15,9 @@ use self::check::key_history::by_key;
 pub use self::check::{KeyResults, LinKvResults, check};
 use self::check::{check_keys, errors};
 use self::client::KeySession;
+pub use self::imported::check_imported;
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
+use crate::checker::linearizability::default_step_limit;
 use crate::compact::CollectCompact;
 use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
@@ -98,6 +101,8 @@ impl Workload for LinKvWorkload {
 
     fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
         let keys = by_key(input.history);
-        false_errors::add(check_keys(&keys, input.options.max_search_steps()), &keys, input.nodes)
+        let longest = keys.values().map(Vec::len).max().unwrap_or(0);
+        let max_steps = input.options.max_search_steps.unwrap_or(default_step_limit(longest));
+        false_errors::add(check_keys(&keys, max_steps), &keys, input.nodes)
     }
 }

@@ -3,6 +3,7 @@
 mod check;
 mod client;
 mod explain;
+mod imported;
 mod model;
 mod objects;
 mod results;
@@ -10,6 +11,7 @@ mod results;
 use std::sync::Arc;
 
 use self::client::TransactionSession;
+pub use self::imported::check_imported;
 pub use self::model::Model;
 use self::objects::Objects;
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};

@@ -18,6 +18,7 @@ use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
 use crate::text::{ID, counted, cut, joined, listed};
 use crate::workload::explanation::one_of_each_first;
+use crate::workload::imported::Notation;
 use crate::workload::{Explanation, Tile, WorkloadResults};
 
 impl TransactionResults {
@@ -305,8 +306,15 @@ impl WorkloadResults for TransactionResults {
             cases.extend(evidence.map(|evidence| (anomaly, evidence)));
         }
         let cases = one_of_each_first(cases, |(anomaly, _)| anomaly.noun());
-        let mut explainer =
-            Explainer { nodes, history, transactions, objects, decisive: BTreeSet::new() };
+        let notation = &Notation::default();
+        let mut explainer = Explainer {
+            nodes,
+            history,
+            notation,
+            transactions,
+            objects,
+            decisive: BTreeSet::new(),
+        };
         let stories =
             cases.iter().filter_map(|(anomaly, evidence)| explainer.describe(*anomaly, evidence));
         Ok(Explanation::new(stories, cases.iter().map(|(anomaly, _)| (anomaly.noun(), 1))))

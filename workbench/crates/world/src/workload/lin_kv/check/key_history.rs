@@ -27,7 +27,7 @@ pub enum KeyAction {
     /// legal, as in Knossos (Jepsen's linearizability checker).
     Read(Option<JsonValue>),
     /// A read that found no value. Unlike `Read(None)`, it is legal only before the key's first write. Only runs with
-    /// `--no-cas` or `--consensus` record such reads.
+    /// `--no-cas` or `--consensus`, and histories checked with `--strict-nil`, have such reads.
     ReadNothing,
     /// A write of this value.
     Write(JsonValue),
@@ -79,21 +79,6 @@ impl KeyAction {
     /// The key's value right after this action, if it is known.
     pub fn leaves(&self) -> Option<&JsonValue> {
         self.writes().or_else(|| self.needs())
-    }
-
-    /// Applies the action to a key whose value is `held`, and returns the key's new value. `Some(None)` means that the
-    /// key is still empty. `None` means that the action is impossible.
-    pub fn apply<'a>(&'a self, held: Option<&'a JsonValue>) -> Option<Option<&'a JsonValue>> {
-        match self {
-            KeyAction::Read(None) => Some(held),
-            KeyAction::Read(read) => (read.as_ref() == held).then_some(held),
-            KeyAction::ReadNothing => held.is_none().then_some(None),
-            KeyAction::Write(value) => Some(Some(value)),
-            // As in Knossos, an empty key holds null. Only imported histories have a `cas` from null.
-            KeyAction::Cas { from, to } => {
-                held.map_or(from.text() == "null", |held| held == from).then_some(Some(to))
-            }
-        }
     }
 
     /// Parses an operation into its key and action, or returns `None` if it is malformed.

@@ -25,7 +25,7 @@
 //!
 //! The verdicts follow Knossos, which Jepsen also runs on each key separately. The module `knossos` formats them. The
 //! definition of linearizability is from Herlihy and Wing, "Linearizability: A Correctness Condition for Concurrent
-//! Objects" (1990). The search is from Lowe, "Testing for Linearizability" (2017).
+//! Objects" (1990). `checker::linearizability` describes the search.
 
 pub mod errors;
 pub mod key_history;
@@ -35,7 +35,7 @@ pub mod search;
 use std::collections::BTreeMap;
 
 use self::key_history::{KeyHistories, KeyOperation, by_key};
-use self::search::{SearchOutcome, search};
+use self::search::{NumberedKey, SearchOutcome};
 use crate::checker::Verdict;
 use crate::compact::CollectCompact;
 use crate::edn::Edn;
@@ -72,7 +72,7 @@ pub(super) fn check_keys(keys: &KeyHistories, max_steps: u64) -> LinKvResults {
 }
 
 fn judge(operations: &[KeyOperation], max_steps: u64) -> KeyResults {
-    let (verdict, analysis) = match search(operations, max_steps) {
+    let (verdict, analysis) = match NumberedKey::new(operations, None).search(max_steps) {
         SearchOutcome::Linearizable(held) => (Verdict::Valid, knossos::linearizable(held)),
         SearchOutcome::Stuck(stuck) => (Verdict::Invalid, knossos::stuck(&stuck, operations)),
         SearchOutcome::GivenUp => (Verdict::Unknown, knossos::given_up()),

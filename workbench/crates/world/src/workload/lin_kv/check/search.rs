@@ -1,17 +1,19 @@
-//! Searches for a linearization: an order in which each operation on a key takes effect between its invocation and its
-//! completion.
-//!
-//! The algorithm is depth-first, just-in-time linearization (Lowe 2017). It goes through the events in order, and
-//! postpones every write for as long as possible. If an operation completes but hasn't taken effect yet, the search
-//! branches: it tries each pending write in turn. It never explores the same state (a `Configuration`) twice.
+//! Runs the search for a linearization on the operations of one key, and translates its result.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use foldhash::fast::FixedState;
+use indexmap::IndexMap;
+
 use super::key_history::{KeyAction, KeyOperation};
+use crate::checker::linearizability::{Access, Call, MAX_ORDERS, Outcome, search_register};
 use crate::compact::{CollectCompact, SortCompact};
 use crate::json::value::JsonValue;
 use crate::record::history::Kind;
+
+/// The number of the value that a key holds before its first write.
+const EMPTY: usize = 0;
 
 /// The result of the search for a linearization.
 #[derive(Debug)]
@@ -29,15 +31,12 @@ pub enum SearchOutcome<'a> {
 pub struct Stuck<'a> {
     /// The first successful operation whose result is impossible in every order.
     pub operation: usize,
-    /// Orders that were valid until `operation` completed, longest first. There are at most [`MAX_ORDERS`].
+    /// Orders that were valid until `operation` completed, longest first. There are from 1 to [`MAX_ORDERS`].
     pub orders: Vec<Order<'a>>,
 }
 
-/// How many orders a stuck search reports. Knossos, Jepsen's linearizability checker, has the same limit.
-const MAX_ORDERS: usize = 10;
-
 /// A linearization of the history up to some point.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Order<'a> {
     /// The operations that took effect.
     pub operations: Vec<usize>,
@@ -47,162 +46,114 @@ pub struct Order<'a> {
     pub pending: BTreeSet<usize>,
 }
 
-/// One possible state of the key and of its running operations. Operations are indices into the key's history.
-#[derive(Debug, Clone, Default)]
-struct Configuration<'a> {
-    held: Option<&'a JsonValue>,
-    /// Writes that have started, but have not taken effect yet.
-    writes: BTreeSet<usize>,
-    /// Reads that have started, but have not taken effect yet.
-    reads: BTreeSet<usize>,
-    /// Indeterminate writes (writes of unknown outcome) that have taken effect in this configuration.
-    spent: BTreeSet<usize>,
-    /// How many operations took effect.
-    count: usize,
-    /// The last operation that took effect, as an index into [`OrderSearch::effects`].
-    last: Option<usize>,
+/// The operations on one key, with a number in place of each value.
+pub struct NumberedKey<'a> {
+    pub operations: &'a [KeyOperation<'a>],
+    /// One call for each operation.
+    pub calls: Vec<Call>,
+    /// The number of the key's initial value.
+    pub initial: usize,
+    /// The value that each number represents.
+    pub values: Vec<Option<&'a JsonValue>>,
 }
 
-impl Configuration<'_> {
-    /// Whether the search can skip `other`, because every way to continue from `other` also works from `self`.
-    fn covers(&self, other: &Configuration) -> bool {
-        self.held == other.held
-            && self.writes == other.writes
-            && self.reads.is_subset(&other.reads)
-            && self.spent.is_subset(&other.spent)
-    }
-}
-
-struct KeyMoment {
-    event: usize,
-    operation: usize,
-    is_end: bool,
-}
-
-struct OrderSearch<'a> {
-    operations: &'a [KeyOperation<'a>],
-    /// Writes of unknown outcome, in the order of their invocations.
-    in_doubt: Vec<usize>,
-    /// Linked lists that record each configuration's order. An entry is `(operation, index of the previous entry)`.
-    effects: Vec<(usize, Option<usize>)>,
-}
-
-/// Searches for a linearization of the `operations` on one key, for at most `max_steps` steps.
-pub fn search<'a>(operations: &'a [KeyOperation<'a>], max_steps: u64) -> SearchOutcome<'a> {
-    let is_in_doubt = |index: &usize| {
-        let operation = &operations[*index];
-        operation.ending() == Kind::Info && !matches!(operation.action, KeyAction::Read(_))
-    };
-    let in_doubt = (0..operations.len()).filter(is_in_doubt).collect();
-    let mut search = OrderSearch { operations, in_doubt, effects: vec![] };
-    let moments = moments(operations);
-    // The configurations that the search has already branched from, grouped by completion event.
-    let mut seen: BTreeMap<usize, Vec<Configuration>> = BTreeMap::new();
-    let mut open = vec![(0, Configuration::default())];
-    let mut steps = 0;
-    while let Some((index, mut configuration)) = open.pop() {
-        steps += 1;
-        if steps > max_steps {
-            return SearchOutcome::GivenUp;
-        }
-        let Some(KeyMoment { event, operation, is_end }) = moments.get(index) else {
-            return SearchOutcome::Linearizable(configuration.held);
+impl<'a> NumberedKey<'a> {
+    /// Numbers the values of a key that starts with the value `initial`, or empty.
+    pub fn new(operations: &'a [KeyOperation<'a>], initial: Option<&'a JsonValue>) -> Self {
+        let mut values = vec![None];
+        // Comparing JSON values is slow, and nearly all of them are integers.
+        let mut integers = IndexMap::with_hasher(FixedState::default());
+        let mut others = BTreeMap::new();
+        let mut number = |value: &'a JsonValue| {
+            let add = || {
+                values.push(Some(value));
+                values.len() - 1
+            };
+            match value.text().parse::<i64>() {
+                Ok(integer) => *integers.entry(integer).or_insert_with(add),
+                // As in Knossos, an empty key holds null. Only imported histories write or expect null.
+                Err(_) if value.text() == "null" => EMPTY,
+                Err(_) => *others.entry(value).or_insert_with(add),
+            }
         };
-        if !is_end {
-            search.start(*operation, &mut configuration);
-        } else if configuration.writes.contains(operation)
-            || configuration.reads.contains(operation)
-        {
-            let seen = seen.entry(index).or_default();
-            steps += seen.len() as u64;
-            if !seen.iter().any(|other| other.covers(&configuration)) {
-                let next = search.next(&configuration, *event);
-                open.extend(next.into_iter().map(|next| (index, next)));
-                seen.push(configuration);
+        let initial = initial.map_or(EMPTY, &mut number);
+        let call = |operation: &'a KeyOperation<'a>| {
+            let access = match &operation.action {
+                KeyAction::Read(Some(value)) => Access::Read(number(value)),
+                KeyAction::Read(None) | KeyAction::ReadNothing => Access::Read(EMPTY),
+                KeyAction::Write(value) => Access::Write(number(value)),
+                KeyAction::Cas { from, to } => Access::Cas { from: number(from), to: number(to) },
+            };
+            let start = operation.invocation.index;
+            match (operation.ending(), &operation.action) {
+                (Kind::Fail, _) | (_, KeyAction::Read(None)) => Call::without_effect(start, access),
+                (Kind::Ok, _) => Call::new(start, Some(operation.end()), access),
+                (Kind::Info | Kind::Invoke, _) => Call::new(start, None, access),
             }
-            continue;
-        }
-        open.push((index + 1, configuration));
+        };
+        let calls = operations.iter().map(call).collect();
+        NumberedKey { operations, calls, initial, values }
     }
-    let (index, mut ends) = seen.pop_last().unwrap_or_default();
-    ends.sort_compact_by_key(|configuration| Reverse(configuration.count));
-    let orders = ends.into_iter().take(MAX_ORDERS).map(|end| search.order(end));
-    SearchOutcome::Stuck(Stuck { operation: moments[index].operation, orders: orders.collect() })
-}
 
-/// The starts and ends of successful operations, in order. Omits `Read(None)`, which is always legal.
-fn moments(operations: &[KeyOperation]) -> Vec<KeyMoment> {
-    let mut moments = vec![];
-    for (index, operation) in operations.iter().enumerate() {
-        if operation.action != KeyAction::Read(None) && operation.ending() == Kind::Ok {
-            for (event, is_end) in [(operation.invocation.index, false), (operation.end(), true)] {
-                moments.push(KeyMoment { event, operation: index, is_end });
+    /// Searches for a linearization, for at most `max_steps` steps.
+    pub fn search(&self, max_steps: u64) -> SearchOutcome<'a> {
+        match search_register(&self.calls, self.initial, max_steps) {
+            Outcome::Linearizable(held) => SearchOutcome::Linearizable(self.values[held]),
+            Outcome::GivenUp => SearchOutcome::GivenUp,
+            Outcome::Stuck { rejected, orders } => {
+                let end = self.calls[rejected].end;
+                let orders = orders.into_iter().map(|order| self.order(order, end)).collect();
+                SearchOutcome::Stuck(Stuck { operation: rejected, orders: self.extended(orders) })
             }
         }
     }
-    moments.sort_compact_by_key(|moment| moment.event);
-    moments
-}
 
-impl<'a> OrderSearch<'a> {
-    fn start(&mut self, operation: usize, configuration: &mut Configuration<'a>) {
-        if self.operations[operation].action.writes().is_none() {
-            configuration.reads.insert(operation);
-            self.settle_reads(configuration);
-        } else {
-            configuration.writes.insert(operation);
+    /// Completes the description of an order that is valid until the event `end`.
+    fn order(&self, operations: Vec<usize>, end: usize) -> Order<'a> {
+        let is_running = |index: &usize| {
+            let call = self.calls[*index];
+            !call.is_optional && (call.start..=call.end).contains(&end)
+        };
+        let mut pending: BTreeSet<usize> =
+            (0..self.calls.len()).filter(is_running).collect_compact();
+        for index in &operations {
+            pending.remove(index);
         }
+        let written = operations.iter().rev().find_map(|index| self.calls[*index].access.writes());
+        Order { operations, held: self.values[written.unwrap_or(self.initial)], pending }
     }
 
-    /// Every configuration that results from applying one more write before `event`. The most promising configuration
-    /// comes last, because the search tries the last entry first.
-    fn next(&mut self, configuration: &Configuration<'a>, event: usize) -> Vec<Configuration<'a>> {
-        let operations = self.operations;
-        let started =
-            self.in_doubt.partition_point(|index| operations[*index].invocation.index < event);
-        let unspent =
-            self.in_doubt[..started].iter().filter(|index| !configuration.spent.contains(index));
-        // Identical indeterminate writes are interchangeable, so try only the first.
-        let unspent: BTreeMap<&KeyAction, usize> =
-            unspent.rev().map(|index| (&operations[*index].action, *index)).collect_compact();
-        let writes = unspent.into_values().chain(configuration.writes.iter().rev().copied());
-        writes.filter_map(|write| self.take_effect(write, configuration)).collect()
-    }
-
-    fn take_effect(
-        &mut self,
-        write: usize,
-        before: &Configuration<'a>,
-    ) -> Option<Configuration<'a>> {
-        let held = self.operations[write].action.apply(before.held)?;
-        let mut after = Configuration { held, ..before.clone() };
-        if !after.writes.remove(&write) {
-            after.spent.insert(write);
+    /// Adds the orders that continue with pending writes, and sorts all orders by length. The search skips writes that
+    /// can't help, but Knossos reports them, and they show a reader that no pending write explains the result.
+    fn extended(&self, mut orders: Vec<Order<'a>>) -> Vec<Order<'a>> {
+        let mut next = 0;
+        while next < orders.len() {
+            for write in orders[next].pending.clone() {
+                if orders.len() < MAX_ORDERS
+                    && let Some(new) = self.followed_by(&orders[next], write)
+                    && !orders.iter().any(|old| old.held == new.held && old.pending == new.pending)
+                {
+                    orders.push(new);
+                }
+            }
+            next += 1;
         }
-        self.record(write, &mut after);
-        self.settle_reads(&mut after);
-        Some(after)
+        orders.sort_compact_by_key(|order| Reverse(order.operations.len()));
+        orders
     }
 
-    /// Applies each pending read that matches the key's value. A read changes nothing, so postponing it never helps.
-    fn settle_reads(&mut self, configuration: &mut Configuration<'a>) {
-        let fits = |read: &usize| self.operations[*read].action.apply(configuration.held).is_some();
-        let (fitting, others): (BTreeSet<usize>, _) =
-            configuration.reads.iter().partition(|read| fits(read));
-        configuration.reads = others;
-        fitting.into_iter().for_each(|read| self.record(read, configuration));
-    }
-
-    fn record(&mut self, operation: usize, configuration: &mut Configuration) {
-        self.effects.push((operation, configuration.last));
-        configuration.last = Some(self.effects.len() - 1);
-        configuration.count += 1;
-    }
-
-    fn order(&self, end: Configuration<'a>) -> Order<'a> {
-        let effects = std::iter::successors(end.last, |index| self.effects[*index].1);
-        let mut operations: Vec<usize> = effects.map(|index| self.effects[index].0).collect();
-        operations.reverse();
-        Order { operations, held: end.held, pending: &end.writes | &end.reads }
+    /// `order`, followed by `write` and by the pending reads of its value. `None` if `write` can't come next.
+    fn followed_by(&self, order: &Order<'a>, write: usize) -> Option<Order<'a>> {
+        let access = self.calls[write].access;
+        let is_possible = access.needs().is_none_or(|value| self.values[value] == order.held);
+        let written = access.writes().filter(|_| is_possible)?;
+        let reads = order.pending.iter().copied();
+        let reads = reads.filter(|index| self.calls[*index].access == Access::Read(written));
+        let mut longer = Order { held: self.values[written], ..order.clone() };
+        for index in [write].into_iter().chain(reads) {
+            longer.pending.remove(&index);
+            longer.operations.push(index);
+        }
+        Some(longer)
     }
 }

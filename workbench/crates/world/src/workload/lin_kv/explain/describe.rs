@@ -6,7 +6,7 @@ use super::excerpt::Excerpt;
 use super::{ImpossibleAnswers, ShownOperation};
 use crate::json::value::JsonValue;
 use crate::record::partitions::PartitionRecord;
-use crate::text::{ID, counted, cut, joined};
+use crate::text::{counted, joined};
 use crate::time::Time;
 use crate::workload::explanation::{Bar, Bars, Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::lin_kv::check::key_history::KeyAction;
@@ -17,23 +17,29 @@ const MAX_DOUBTS: usize = 3;
 impl ShownOperation {
     /// Describes the operation with its times: `write 1 at n0 (0.100 s to 0.101 s)`.
     pub(in crate::workload::lin_kv) fn with_times(&self) -> String {
-        let asked = self.asked.to_string();
-        match self.ended.map(|ended| ended.to_string()) {
+        let asked = self.invoked_at();
+        match self.ended.map(|ended| self.notation.time(ended)) {
             Some(ended) if ended != asked => format!("{self} ({asked} to {ended})"),
             _ => format!("{self} ({asked})"),
         }
+    }
+
+    fn invoked_at(&self) -> String {
+        self.notation.time(self.asked)
     }
 }
 
 /// Writes the action and the node: `write 1 at n0`.
 impl fmt::Display for ShownOperation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let show = |value| self.notation.value(value);
         match &self.action {
-            KeyAction::Read(Some(value)) => write!(f, "read {}", cut(value, ID))?,
+            KeyAction::Read(Some(value)) => write!(f, "read {}", show(value))?,
             KeyAction::Read(None) => write!(f, "read")?,
+            KeyAction::ReadNothing if self.notation.is_imported() => write!(f, "read nil")?,
             KeyAction::ReadNothing => write!(f, "read nothing")?,
-            KeyAction::Write(value) => write!(f, "write {value}")?,
-            KeyAction::Cas { from, to } => write!(f, "cas {from} to {to}")?,
+            KeyAction::Write(value) => write!(f, "write {}", show(value))?,
+            KeyAction::Cas { from, to } => write!(f, "cas {} to {}", show(from), show(to))?,
         }
         write!(f, " at {}", self.node)
     }
@@ -49,7 +55,8 @@ impl Reason for ImpossibleAnswers {
     }
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
-        let heading = format!("Why key {} is not linearizable", self.key);
+        let heading =
+            format!("Why {} is not linearizable", self.failing.notation.register(self.key));
         let mut paragraph = Paragraph::new(heading, self.failing.asked);
         paragraph.lines = match &self.excerpt {
             None => self.all_answers(),
@@ -62,14 +69,15 @@ impl Reason for ImpossibleAnswers {
             writes.iter().filter(is_needed).collect::<Vec<_>>()
         });
         for doubt in in_doubt.iter().take(MAX_DOUBTS) {
-            let asked = doubt.asked;
+            let asked = doubt.invoked_at();
             let failure = doubt.failure.as_deref().unwrap_or("no answer");
             paragraph.line(format!(
                 "{doubt}, invoked at {asked}, got {failure}: it may have taken effect once, at any later time, or never"
             ));
         }
         for refused in refused.iter().take(MAX_DOUBTS) {
-            let (asked, failure) = (refused.asked, refused.failure.as_deref().unwrap_or_default());
+            let (asked, failure) =
+                (refused.invoked_at(), refused.failure.as_deref().unwrap_or_default());
             paragraph.line(format!(
                 "{refused}, invoked at {asked}, got {failure}: after a definite error, an operation must not \
                  take effect"
@@ -115,7 +123,8 @@ impl ImpossibleAnswers {
 
     /// The value that the failing operation observed in the key.
     fn found(&self) -> String {
-        self.failing.action.needs().map_or_else(String::new, |value| cut(value, ID))
+        let value = self.failing.action.needs();
+        value.map_or_else(|| "nil".to_owned(), |value| self.failing.notation.value(value))
     }
 
     fn all_answers(&self) -> Vec<String> {
@@ -133,7 +142,7 @@ impl ImpossibleAnswers {
             let before = if answers.len() == 2 { "the first" } else { "the previous one" };
             lines.push(format!("{all} started after {before} had completed"));
         }
-        let only_source = only_source.iter();
+        let only_source = only_source.iter().map(|value| self.failing.notation.value(value));
         lines.extend(
             only_source.map(|value| format!("no other operation can have written {value}")),
         );
@@ -161,7 +170,12 @@ impl ImpossibleAnswers {
             Excerpt::Recent(recent) => vec![
                 format!("no order of the operations explains {}", self.failing.with_times()),
                 format!("it conflicts with operations such as {}", list(recent.iter())),
-                format!("not shown: the rest of the contradiction; results.json lists all {all}"),
+                match self.failing.notation.is_imported() {
+                    true => format!("not shown: the rest of the contradiction, which has {all}"),
+                    false => format!(
+                        "not shown: the rest of the contradiction; results.json lists all {all}"
+                    ),
+                },
             ],
         }
     }

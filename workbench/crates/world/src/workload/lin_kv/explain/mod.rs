@@ -4,17 +4,22 @@ mod contradiction;
 pub(super) mod describe;
 mod excerpt;
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 
 use self::contradiction::{UnexplainedAnswers, find};
 use self::excerpt::Excerpt;
 use super::check::key_history::{KeyAction, KeyOperation, by_key};
-use crate::compact::SortCompact;
+use super::check::search::{NumberedKey, SearchOutcome, Stuck};
+use crate::compact::{CollectCompact, SortCompact};
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
-use crate::record::history::{History, Kind};
+use crate::record::history::{Failure, History, Kind};
+use crate::text::{ID, cut};
 use crate::time::Time;
 use crate::workload::explanation::{MAX_EXPLAINED, got};
+use crate::workload::imported::Notation;
 
 /// The maximum length of `ImpossibleAnswers::order`.
 const MAX_SHOWN: usize = 10;
@@ -70,6 +75,8 @@ pub struct ShownOperation {
     /// The operation's earliest possible time in the linearization shown. `None` if it isn't in that linearization.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effect: Option<Time>,
+    #[serde(skip)]
+    notation: Notation,
 }
 
 /// Explains why each of the `keys` is not linearizable. Only the first `MAX_EXPLAINED` keys are explained.
@@ -82,70 +89,108 @@ pub fn explain(
     let mut histories = by_key(history);
     let histories = keys.iter().take(MAX_EXPLAINED).filter_map(|key| histories.remove_entry(key));
     let explained = histories.filter_map(|(key, operations)| {
-        Some(ImpossibleAnswers::new(key, &operations, find(&operations, max_steps)?, nodes))
+        let numbered = NumberedKey::new(&operations, None);
+        let SearchOutcome::Stuck(stuck) = numbered.search(max_steps) else { return None };
+        Some(ImpossibleAnswers::new(key, &numbered, stuck, nodes, &Notation::default()))
     });
     explained.collect()
 }
 
 impl ImpossibleAnswers {
-    fn new(
+    /// Explains why the search on `key` got `stuck`.
+    pub(super) fn new(
         key: i64,
-        operations: &[KeyOperation],
-        UnexplainedAnswers { mut answers, failing, order }: UnexplainedAnswers,
+        numbered: &NumberedKey,
+        stuck: Stuck,
         nodes: &NodeNames,
+        notation: &Notation,
     ) -> ImpossibleAnswers {
-        let show = |index: &usize| ShownOperation::new(&operations[*index], nodes);
-        let last = answers.iter().map(|index| operations[*index].end()).max().unwrap_or_default();
-        let needed: Vec<&JsonValue> =
-            answers.iter().filter_map(|index| operations[*index].action.needs()).collect();
-        let writers = |value: &[&JsonValue], kind: Kind| -> Vec<usize> {
-            let is_writer = |index: &usize| {
-                let operation = &operations[*index];
-                let wrote = operation.action.writes().is_some_and(|wrote| value.contains(&wrote));
-                wrote && operation.ending() == kind && operation.invocation.index < last
-            };
-            (0..operations.len()).filter(is_writer).collect()
-        };
-        let mut sources = writers(&needed, Kind::Ok);
-        sources.retain(|index| !answers.contains(index));
+        let UnexplainedAnswers { mut answers, failing, order } = find(numbered, stuck);
+        let operations = numbered.operations;
+        let show_operation =
+            |operation: &KeyOperation| ShownOperation::new(operation, nodes, notation);
+        let show = |index: &usize| show_operation(&operations[*index]);
+        let observed = Observed::new(numbered, &answers);
+        let mut sources = observed.all_writers(Kind::Ok, |_| true);
+        sources.retain(|index| answers.binary_search(index).is_err());
         if sources.len() <= MAX_SOURCES {
             answers.append(&mut sources);
             answers.sort_compact();
         }
-        let is_source = |value: &&JsonValue| {
-            let written = writers(&[*value], Kind::Ok);
-            writers(&[*value], Kind::Info).is_empty()
-                && !written.is_empty()
-                && written.iter().all(|index| answers.contains(index))
+        let is_written_as = |value: usize, kind| observed.writers(value, kind).next().is_some();
+        let is_source = |value: &&usize| {
+            !is_written_as(**value, Kind::Info)
+                && is_written_as(**value, Kind::Ok)
+                && observed
+                    .writers(**value, Kind::Ok)
+                    .all(|index| answers.binary_search(&index).is_ok())
         };
-        let is_written = |value: &&JsonValue| {
-            [Kind::Ok, Kind::Info].iter().any(|kind| !writers(&[*value], *kind).is_empty())
-        };
-        let unwritten: Vec<&JsonValue> =
-            needed.iter().copied().filter(|value| !is_written(value)).collect();
+        let is_unwritten =
+            |value| !is_written_as(value, Kind::Ok) && !is_written_as(value, Kind::Info);
+        let only_source = observed.values.iter().rev().find(is_source);
+        let (earlier, shown) = order.split_at(order.len().saturating_sub(MAX_SHOWN));
         // An operation can't take effect before its invocation, or before the previous operation in `order`.
-        let mut now = Time::ZERO;
-        let mut order: Vec<ShownOperation> = order.iter().map(show).collect();
+        let invoked = earlier.iter().map(|index| operations[*index].invocation.time);
+        let mut now = invoked.max().unwrap_or(Time::ZERO);
+        let mut order: Vec<ShownOperation> = shown.iter().map(show).collect();
         for operation in &mut order {
             now = now.max(operation.asked);
             operation.effect = Some(now);
         }
-        let failing = &operations[failing];
-        let show_operation = |operation: &KeyOperation| ShownOperation::new(operation, nodes);
         ImpossibleAnswers {
             key,
             omitted_sources: sources.iter().map(show).collect(),
-            failing: show_operation(failing),
-            excerpt: excerpt::choose(operations, &answers, failing, show_operation),
+            failing: show(&failing),
+            excerpt: excerpt::choose(operations, &answers, &operations[failing], show_operation),
             one_by_one: answers
                 .windows(2)
                 .all(|pair| operations[pair[0]].end() < operations[pair[1]].invocation.index),
-            only_source: needed.iter().rev().find(|value| is_source(value)).copied().cloned(),
-            in_doubt: writers(&needed, Kind::Info).iter().map(show).collect(),
-            refused: writers(&unwritten, Kind::Fail).iter().map(show).collect(),
+            only_source: only_source.and_then(|value| numbered.values[*value].cloned()),
+            in_doubt: observed.all_writers(Kind::Info, |_| true).iter().map(show).collect(),
+            refused: observed.all_writers(Kind::Fail, is_unwritten).iter().map(show).collect(),
             answers: answers.iter().map(show).collect(),
-            order: order.split_off(order.len().saturating_sub(MAX_SHOWN)),
+            order,
         }
+    }
+}
+
+/// The values that the answers of a contradiction observed, as numbers, and the operations that tried to write them.
+struct Observed<'a> {
+    operations: &'a [KeyOperation<'a>],
+    /// The values, in the order of the answers.
+    values: Vec<usize>,
+    /// For each value, its writes that were invoked before the last answer completed.
+    writes: BTreeMap<usize, Vec<usize>>,
+}
+
+impl<'a> Observed<'a> {
+    fn new(key: &NumberedKey<'a>, answers: &[usize]) -> Observed<'a> {
+        let calls = || answers.iter().map(|index| key.calls[*index]);
+        let last = calls().map(|call| call.end).max().unwrap_or_default();
+        let values: Vec<usize> = calls().filter_map(|call| call.access.needs()).collect();
+        let mut writes: BTreeMap<_, _> =
+            values.iter().map(|value| (*value, vec![])).collect_compact();
+        for (index, call) in key.calls.iter().enumerate().take_while(|(_, call)| call.start < last)
+        {
+            if let Some(writes) = call.access.writes().and_then(|value| writes.get_mut(&value)) {
+                writes.push(index);
+            }
+        }
+        Observed { operations: key.operations, values, writes }
+    }
+
+    /// The writes of `value` with the outcome `kind`.
+    fn writers(&self, value: usize, kind: Kind) -> impl Iterator<Item = usize> {
+        let writes = self.writes[&value].iter().copied();
+        writes.filter(move |index| self.operations[*index].ending() == kind)
+    }
+
+    /// The writes of all values that pass `filter`, with the outcome `kind`, in the order of their invocations.
+    fn all_writers(&self, kind: Kind, filter: impl Fn(usize) -> bool) -> Vec<usize> {
+        let values = self.writes.keys().copied().filter(|value| filter(*value));
+        let mut writers: Vec<usize> = values.flat_map(|value| self.writers(value, kind)).collect();
+        writers.sort_unstable();
+        writers
     }
 }
 
@@ -154,15 +199,25 @@ impl ShownOperation {
         Some((self.node.clone(), self.ended?))
     }
 
-    pub(super) fn new(operation: &KeyOperation, nodes: &NodeNames) -> ShownOperation {
+    pub(super) fn new(
+        operation: &KeyOperation,
+        nodes: &NodeNames,
+        notation: &Notation,
+    ) -> ShownOperation {
         let failure = operation.completion.and_then(|event| event.failure.as_ref());
+        let describe = |failure: &Failure| match failure {
+            // Other tools have no error codes.
+            Failure::Reply { text, .. } if notation.is_imported() => cut(text, 2 * ID),
+            _ => got(failure),
+        };
         ShownOperation {
             node: nodes[operation.node].to_owned(),
             action: operation.action.clone(),
             asked: operation.invocation.time,
             ended: operation.completion.map(|event| event.time),
-            failure: failure.map(got),
+            failure: failure.map(describe),
             effect: None,
+            notation: notation.clone(),
         }
     }
 }

@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 
 use super::anomaly::{Anomaly, CycleKind, TransactionOrder};
 use super::cycles::CycleName;
-use super::evidence::{Contradiction, Dependency, Evidence, Findings};
+use super::evidence::{Contradiction, Dependency, Evidence, Findings, Rules};
 use super::graph::{Relation, Version};
+use super::judgement::order;
 use super::transaction::{Access, StepId, Transactions};
-use super::{cycles, graph, lists, registers};
+use super::{cycles, graph, inferred, lists, reads, registers};
 use crate::record::history::History;
+use crate::workload::txn::model::Model;
 use crate::workload::txn::objects::Objects;
 
 /// All anomalies in a history, whether or not the chosen consistency models forbid them.
@@ -23,36 +25,75 @@ pub struct Analysis {
 
 /// Finds the anomalies in `history`. `order` adds process or real-time edges to the dependency graph.
 pub fn analyse(history: &History, objects: Objects, order: Option<TransactionOrder>) -> Analysis {
+    analyse_with(Rules::Maelstrom, history, objects, order).0
+}
+
+/// Finds the anomalies that are relevant to `models`, including those that Maelstrom would miss.
+pub fn analyse_strictly(history: &History, objects: Objects, models: &[Model]) -> Analysis {
+    let (mut analysis, mut versions) = analyse_with(Rules::Strict, history, objects, order(models));
+    let Analysis { transactions, anomalies, contradiction } = &mut analysis;
+    let unwritten = reads::unwritten(transactions);
+    if !unwritten.is_empty() {
+        anomalies.insert(Anomaly::UnwrittenValue, unwritten);
+    }
+    // If no anomaly has settled the verdict, look again with more of the version order. That order follows only from
+    // models that also order a read before later writes.
+    let is_forbidden =
+        |anomaly: &Anomaly| models.iter().any(|model| anomaly.is_forbidden_by(*model));
+    let mut ordering = models.to_vec();
+    ordering.retain(|model| model.implies(Model::StrongSessionSnapshotIsolation));
+    if objects == Objects::Registers
+        && contradiction.is_none()
+        && !anomalies.keys().any(is_forbidden)
+        && let order @ Some(assumed) = order(&ordering)
+    {
+        inferred::add_overwriters(transactions, &mut versions, assumed);
+        Dependencies { transactions, versions: &versions, objects, order, assumed: order }
+            .check(anomalies);
+    }
+    analysis
+}
+
+/// Also returns the versions of the keys.
+fn analyse_with(
+    rules: Rules,
+    history: &History,
+    objects: Objects,
+    order: Option<TransactionOrder>,
+) -> (Analysis, Vec<Version>) {
     let transactions = Transactions::of(history, objects == Objects::Lists);
     let findings = match objects {
-        Objects::Registers => registers::check(&transactions),
-        Objects::Lists => lists::check(&transactions),
+        Objects::Registers => registers::check(&transactions, rules),
+        Objects::Lists => lists::check(&transactions, rules),
     };
     let mut anomalies = BTreeMap::new();
-    let contradiction = match findings {
+    let (contradiction, versions) = match findings {
         Ok(Findings { anomalies: found, versions }) => {
             let found = found.into_iter().filter(|(_, cases)| !cases.is_empty());
             anomalies.extend(found);
-            Dependencies { transactions: &transactions, versions, objects, order }
+            let transactions = &transactions;
+            Dependencies { transactions, versions: &versions, objects, order, assumed: None }
                 .check(&mut anomalies);
-            None
+            (None, versions)
         }
-        Err(contradiction) => Some(contradiction),
+        Err(contradiction) => (Some(contradiction), vec![]),
     };
-    Analysis { transactions, anomalies, contradiction }
+    (Analysis { transactions, anomalies, contradiction }, versions)
 }
 
 struct Dependencies<'a> {
     transactions: &'a Transactions,
-    versions: Vec<Version>,
+    versions: &'a [Version],
     objects: Objects,
     order: Option<TransactionOrder>,
+    /// The order from which `versions` were inferred, if any. Every cycle then depends on that order.
+    assumed: Option<TransactionOrder>,
 }
 
 impl Dependencies<'_> {
     /// Adds the graph's cycles to `anomalies`. Also adds an anomaly if the graph is empty, or if the search gave up.
     fn check(&self, anomalies: &mut BTreeMap<Anomaly, Vec<Evidence>>) {
-        let graph = graph::build(self.transactions, &self.versions, self.objects, self.order);
+        let graph = graph::build(self.transactions, self.versions, self.objects, self.order);
         let is_ordered = self.order == Some(TransactionOrder::Realtime)
             && self.transactions.ok().next().is_some();
         if !is_ordered && graph.edge_weights().all(Option::is_none) {
@@ -63,10 +104,11 @@ impl Dependencies<'_> {
         for cycle in cycles.found {
             let links = self.links(&cycle);
             let (kind, order) = name(&links);
-            anomalies.entry(Anomaly::Cycle(kind, order)).or_default().push(Evidence::Cycle(links));
+            let anomaly = Anomaly::Cycle(kind, order.max(self.assumed));
+            anomalies.entry(anomaly).or_default().push(Evidence::Cycle(links));
         }
         for (kind, order) in cycles.exist {
-            let anomaly = Anomaly::CycleExists(kind, order);
+            let anomaly = Anomaly::CycleExists(kind, order.max(self.assumed));
             let is_ruled_out = |model| anomalies.keys().any(|found| found.is_forbidden_by(model));
             if !anomaly.forbidden_by().iter().copied().all(is_ruled_out) {
                 anomalies.insert(anomaly, vec![Evidence::Certain]);

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::anomaly::Anomaly;
-use super::evidence::{Contradiction, Evidence, Findings};
+use super::evidence::{Contradiction, Evidence, Findings, Rules};
 use super::graph::Version;
 use super::reads::{Hidden, collisions, seen};
 use super::transaction::{Access, KeyId, StepId, Transaction, Transactions, ValueId};
@@ -12,11 +12,14 @@ use crate::record::history::Kind;
 
 /// Finds the versions of each list, and all anomalies except cycles.
 ///
-/// Fails if a list has an element that no transaction claims to have appended.
-pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
+/// Under Maelstrom's rules, fails if a list has an element that no transaction claims to have appended.
+pub fn check(transactions: &Transactions, rules: Rules) -> Result<Findings, Contradiction> {
     let lists = lists_read(transactions);
-    let orders: Vec<Vec<ValueId>> = lists.iter().map(|lists| order(lists)).collect();
+    let mut orders: Vec<Vec<ValueId>> = lists.iter().map(|lists| order(lists)).collect();
     let writers = writers(transactions);
+    if rules == Rules::Strict {
+        orders.iter_mut().for_each(|order| order.retain(|element| writers[*element].is_some()));
+    }
     if let Some(&element) = orders.iter().flatten().find(|element| writers[**element].is_none()) {
         return Err(Contradiction::NeverAppended { element });
     }
@@ -29,7 +32,7 @@ pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
             orders.iter().flat_map(|order| kept(transactions, order, &writers)).collect(),
         ),
         (Anomaly::DuplicateElements, transactions.reads().filter_map(repeated).collect()),
-        (Anomaly::Internal, ok().filter_map(|ok| unexpected(transactions, ok)).collect()),
+        (Anomaly::Internal, ok().filter_map(|ok| unexpected(transactions, ok, rules)).collect()),
         (Anomaly::FutureRead, ok().filter_map(early).collect()),
         (Anomaly::AbortedRead, seen(transactions, &hidden.aborted, |elements| elements)),
         (Anomaly::IntermediateRead, seen(transactions, &hidden.intermediate, last)),
@@ -152,6 +155,7 @@ enum ExpectedList {
 fn unexpected(
     transactions: &Transactions,
     (transaction, ok): (usize, &Transaction),
+    rules: Rules,
 ) -> Option<Evidence> {
     let mut lists: BTreeMap<KeyId, ExpectedList> = BTreeMap::new();
     for (step, operation) in ok.steps().iter().enumerate() {
@@ -169,6 +173,8 @@ fn unexpected(
             }
             Access::Read(shown) => {
                 let read = StepId { transaction, step };
+                let is_null = *shown == [transactions.known.keys[operation.key].initial];
+                let shown = if is_null && rules == Rules::Strict { &vec![] } else { shown };
                 match expected {
                     Some(ExpectedList::Exactly(expected)) if expected != *shown => {
                         return Some(Evidence::Unexpected { read, expected, is_end: false });
@@ -176,9 +182,7 @@ fn unexpected(
                     Some(ExpectedList::EndingWith(expected)) if !shown.ends_with(&expected) => {
                         return Some(Evidence::Unexpected { read, expected, is_end: true });
                     }
-                    _ if *shown == [transactions.known.keys[operation.key].initial] => {
-                        ExpectedList::Anything
-                    }
+                    _ if is_null && rules == Rules::Maelstrom => ExpectedList::Anything,
                     _ => ExpectedList::Exactly(shown.clone()),
                 }
             }

@@ -32,13 +32,14 @@ mod elle;
 pub mod evidence;
 mod final_state;
 pub mod graph;
-mod judgement;
+mod inferred;
+pub mod judgement;
 pub mod levels;
 mod lists;
 mod reads;
 mod registers;
 pub mod replication;
-mod search;
+pub mod search;
 #[cfg(test)]
 mod tests;
 pub mod transaction;

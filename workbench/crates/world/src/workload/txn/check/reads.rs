@@ -1,4 +1,4 @@
-//! Finds aborted reads, intermediate reads and lost updates. Registers and lists share these checks.
+//! Finds aborted, intermediate and unwritten reads, and lost updates. Registers and lists share these checks.
 
 use std::collections::BTreeMap;
 
@@ -65,6 +65,15 @@ pub fn seen(
         }
     }
     cases
+}
+
+/// Finds reads of values that no transaction tried to write.
+pub fn unwritten(transactions: &Transactions) -> Vec<Evidence> {
+    let known = &transactions.known;
+    let is_unwritten =
+        |value: &ValueId| known.values[*value].writer.is_none() && !known.is_initial(*value);
+    let reads = transactions.reads().filter(|(_, _, shown)| shown.iter().any(is_unwritten));
+    reads.map(|(read, ..)| Evidence::Unwritten(read)).collect()
 }
 
 /// Finds lost updates: transactions that read the same value of a key and then wrote that key.

@@ -9,7 +9,7 @@ use petgraph::graph::DiGraph;
 
 use super::anomaly::Anomaly;
 use super::datum::Datum;
-use super::evidence::{Contradiction, Evidence, Findings};
+use super::evidence::{Contradiction, Evidence, Findings, Rules};
 use super::graph::Version;
 use super::reads::{Hidden, collisions, seen};
 use super::transaction::{Access, KeyId, StepId, Transaction, Transactions, ValueId};
@@ -18,7 +18,7 @@ use crate::compact::SortCompact;
 /// Finds the versions of each register, and all anomalies except dependency cycles.
 ///
 /// Fails if a key is not an integer, or if a read returned a value that two transactions both claim to have written.
-pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
+pub fn check(transactions: &Transactions, rules: Rules) -> Result<Findings, Contradiction> {
     let is_odd = |name: &Datum| !matches!(name, Datum::Integer(_));
     if let Some(key) = transactions.known.keys.iter().position(|key| is_odd(&key.name)) {
         return Err(Contradiction::OddKey { key });
@@ -38,7 +38,7 @@ pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
         }
     }
     let hidden = Hidden::of(transactions);
-    let internal = transactions.ok().filter_map(|ok| unexpected(transactions, ok));
+    let internal = transactions.ok().filter_map(|ok| unexpected(transactions, ok, rules));
     let anomalies = vec![
         (Anomaly::CyclicVersions, cycles),
         (Anomaly::Internal, internal.collect()),
@@ -113,11 +113,11 @@ fn cycles(transactions: &Transactions, orders: Vec<(ValueId, ValueId)>) -> Vec<E
     cycles.into_iter().map(|values| Evidence::Versions { key: key(&values), values }).collect()
 }
 
-/// Finds the first read that contradicts the transaction's own previous read or write of the same key. If the previous
-/// value was null, the read may return anything.
+/// Finds the first read that contradicts the transaction's own previous read or write of the same key.
 fn unexpected(
     transactions: &Transactions,
     (transaction, ok): (usize, &Transaction),
+    rules: Rules,
 ) -> Option<Evidence> {
     let mut latest: BTreeMap<KeyId, ValueId> = BTreeMap::new();
     ok.steps().iter().enumerate().find_map(|(step, operation)| {
@@ -126,7 +126,8 @@ fn unexpected(
             Access::Write(value) => (*value, false),
         };
         let expected = latest.insert(operation.key, value).filter(|_| is_read)?;
-        let is_unexpected = expected != value && !transactions.known.is_initial(expected);
+        let is_excused = rules == Rules::Maelstrom && transactions.known.is_initial(expected);
+        let is_unexpected = expected != value && !is_excused;
         let read = StepId { transaction, step };
         is_unexpected.then(|| Evidence::Unexpected {
             read,

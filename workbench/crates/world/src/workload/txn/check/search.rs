@@ -15,7 +15,7 @@ use crate::record::history::Kind;
 use crate::workload::txn::objects::Objects;
 
 /// How many candidate transactions the search examines before it gives up.
-const MAX_STEPS: usize = 1_000_000;
+pub const MAX_STEPS: u64 = 1_000_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OrderOutcome {
@@ -31,14 +31,31 @@ pub fn search(
     objects: Objects,
     order: Option<TransactionOrder>,
 ) -> OrderOutcome {
+    search_within(transactions, objects, order, MAX_STEPS).0
+}
+
+/// Like [`search`], with a step limit. Also returns an index into `transactions.all`. If no order exists, that is the
+/// first transaction that no order can execute together with all earlier ones.
+pub fn search_within(
+    transactions: &Transactions,
+    objects: Objects,
+    order: Option<TransactionOrder>,
+    max_steps: u64,
+) -> (OrderOutcome, usize) {
     let Some(mut search) = SerialSearch::new(transactions, objects, order) else {
-        return OrderOutcome::Unexplained;
+        return (OrderOutcome::Unexplained, 0);
     };
+    let outcome = run(&mut search, max_steps);
+    let invoked = search.all.get(search.furthest).map_or(0, |obstacle| obstacle.invoked);
+    (outcome, transactions.all.partition_point(|earlier| earlier.invoked < invoked))
+}
+
+fn run(search: &mut SerialSearch, max_steps: u64) -> OrderOutcome {
     // The transactions executed so far, in order, each with the data needed to undo it.
     let mut path: Vec<Executed> = vec![];
     let mut tried = BTreeSet::new();
     let mut next = 0;
-    while search.steps < MAX_STEPS {
+    while search.steps < max_steps {
         if path.len() == search.all.len() {
             return OrderOutcome::Explained;
         }
@@ -48,6 +65,7 @@ pub fn search(
             if tried.insert(search.fingerprint) {
                 path.push(executed);
                 next = search.first;
+                search.furthest = search.furthest.max(search.first);
             } else {
                 search.undo(executed);
             }
@@ -82,13 +100,15 @@ struct SerialSearch<'a> {
     is_done: Vec<bool>,
     /// The first transaction that has not been executed.
     first: usize,
+    /// The largest value of `first` so far.
+    furthest: usize,
     /// When the remaining successful transactions completed, as indices into the history.
     ends: BTreeSet<usize>,
     /// The random numbers that `fingerprint` combines: one table for the values, and one for the transactions.
     numbers: [Vec<u128>; 2],
     /// A Zobrist hash (an XOR of random numbers) of the executed transactions and the keys' values.
     fingerprint: u128,
-    steps: usize,
+    steps: u64,
 }
 
 impl<'a> SerialSearch<'a> {
@@ -129,6 +149,7 @@ impl<'a> SerialSearch<'a> {
             initial: known.keys.iter().map(|key| key.initial).collect(),
             is_done: vec![false; all.len()],
             first: 0,
+            furthest: 0,
             ends: ok.filter_map(|ok| ok.completed).collect_compact(),
             numbers: [numbers(known.values.len()), numbers(all.len())],
             fingerprint: 0,

@@ -25,9 +25,9 @@ impl Transactions {
             | Evidence::Repeated { read, .. } => vec![read.transaction],
             Evidence::Collision { transactions, .. } => transactions.clone(),
             Evidence::Kept { writers, .. } => writers.to_vec(),
-            Evidence::Lists { lists, .. } => {
-                lists.iter().filter_map(|list| Some(reader(list)?.0.transaction)).collect()
-            }
+            Evidence::Lists { lists, .. } => without_duplicates(
+                lists.iter().filter_map(|list| Some(reader(list)?.0.transaction)),
+            ),
             Evidence::Diverged { reads, .. } => self.writers(reads),
             Evidence::LostWrite { lost, known, reads, .. } => {
                 let steps = known.iter().chain([lost]).map(|step| step.transaction);

@@ -9,9 +9,10 @@ use self::story::{AnomalyStory, StoryTransaction};
 use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
-use crate::text::{ID, MAX_LISTED, abbreviated, counted, cut, joined, listed};
+use crate::text::{MAX_LISTED, abbreviated, counted, joined, listed};
 use crate::time::Time;
 use crate::workload::explanation::not_shown;
+use crate::workload::imported::Notation;
 use crate::workload::txn::check::anomaly::{Anomaly, TransactionOrder};
 use crate::workload::txn::check::evidence::{Dependency, Evidence};
 use crate::workload::txn::check::graph::Relation;
@@ -26,6 +27,7 @@ const MAX_TRANSACTIONS: usize = 8;
 pub struct Explainer<'a> {
     pub nodes: &'a NodeNames,
     pub history: &'a History,
+    pub notation: &'a Notation,
     pub transactions: &'a Transactions,
     pub objects: Objects,
     /// The elements that the current explanation must show, even when it abbreviates a list.
@@ -105,6 +107,15 @@ impl Explainer<'_> {
                 )]
             }
             Evidence::Altered(transaction) => self.altered(*transaction),
+            Evidence::Unwritten(read)
+                if self.objects == Objects::Lists && self.notation.is_imported() =>
+            {
+                let known = &self.transactions.known;
+                let shown = self.transactions.micro_operation(*read).shown().unwrap_or_default();
+                let unwritten = shown.iter().filter(|value| known.values[**value].writer.is_none());
+                let unwritten = listed(unwritten.map(|value| self.value(*value)));
+                vec![format!("T1 {}, but nobody had appended {unwritten}", self.did(*read))]
+            }
             Evidence::Unwritten(read) => {
                 vec![format!("T1 {}, which nobody had written", self.did(*read))]
             }
@@ -146,8 +157,9 @@ impl Explainer<'_> {
             Evidence::Lists { key, lists } => {
                 let [first, second] = lists.each_ref().map(|list| self.shown(*key, list));
                 let key = self.key(*key);
+                let other = if named.len() == 1 { "also" } else { "T2" };
                 vec![format!(
-                    "T1 read {key} = {first} and T2 read {second}: neither is a prefix of the other"
+                    "T1 read {key} = {first} and {other} read {second}: neither is a prefix of the other"
                 )]
             }
             Evidence::Kept { key, values, .. } => {
@@ -163,6 +175,7 @@ impl Explainer<'_> {
         Some(AnomalyStory::new(
             anomaly,
             self.title(evidence),
+            self.notation,
             transactions.collect(),
             sentences,
             self.final_reads(evidence),
@@ -311,13 +324,16 @@ impl Explainer<'_> {
         })
     }
 
-    fn transaction(&self, index: usize, number: usize) -> StoryTransaction {
+    /// Describes the transaction `index`, under the name `T{number}`.
+    pub fn transaction(&self, index: usize, number: usize) -> StoryTransaction {
         let transaction = &self.transactions.all[index];
         let steps = 0..transaction.steps().len();
+        let asked = self.history.events()[transaction.invoked].time;
         StoryTransaction {
             name: format!("T{number}"),
             node: self.nodes[transaction.node].to_owned(),
-            asked: self.history.events()[transaction.invoked].time,
+            asked,
+            when: self.notation.time(asked),
             outcome: transaction.kind.name(),
             did: steps.map(|step| self.did(StepId { transaction: index, step })).collect(),
         }
@@ -345,11 +361,11 @@ impl Explainer<'_> {
     }
 
     fn key(&self, key: KeyId) -> String {
-        format!("key {}", cut(&self.transactions.known.keys[key].name, ID))
+        format!("key {}", self.notation.value(&self.transactions.known.keys[key].name))
     }
 
     fn value(&self, value: ValueId) -> String {
-        cut(&self.transactions.known.values[value].name, ID)
+        self.notation.value(&self.transactions.known.values[value].name)
     }
 
     /// Formats the result of a read: `2`, `null` or `[1, 2]`.

@@ -7,6 +7,7 @@ use crate::record::partitions::PartitionRecord;
 use crate::text::{joined, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, TextBox};
+use crate::workload::imported::Notation;
 use crate::workload::txn::check::anomaly::Anomaly;
 
 /// An anomaly, and how it happened.
@@ -41,6 +42,9 @@ pub struct StoryTransaction {
     pub node: String,
     /// When the client sent the request.
     pub asked: Time,
+    /// `asked`, as the sentences write it.
+    #[serde(skip)]
+    pub when: String,
     /// How the transaction ended: `ok`, `fail` or `info`.
     pub outcome: &'static str,
     /// A description of each step, in order: `read key 5 = 2`.
@@ -52,6 +56,7 @@ impl AnomalyStory {
     pub fn new(
         anomaly: Anomaly,
         title: Option<String>,
+        notation: &Notation,
         transactions: Vec<StoryTransaction>,
         sentences: Vec<String>,
         final_reads: Vec<(String, Time)>,
@@ -59,6 +64,7 @@ impl AnomalyStory {
         let (noun, models) = (anomaly.noun(), models(anomaly));
         let title = title.unwrap_or_else(|| format!("The {noun}{}", anomaly.name_in_brackets()));
         let heading = match anomaly.forbidden_by().is_empty() {
+            true if notation.is_imported() => format!("{title}: every model forbids this"),
             true => format!("{title} ({models})"),
             false => format!("{title}: {models}"),
         };
@@ -89,7 +95,16 @@ impl StoryTransaction {
             "fail" => ", failed",
             _ => ", outcome unknown",
         };
-        format!("{}, {} at {}{outcome}", self.name, self.node, self.asked)
+        format!("{}, {} at {}{outcome}", self.name, self.node, self.when)
+    }
+
+    /// The label and the steps: `T1, n0 at 0.012 s: read key 5 = 2`.
+    pub fn in_words(&self) -> String {
+        let did = match self.did.is_empty() {
+            true => "the reply was empty".to_owned(),
+            false => listed(self.did.iter()),
+        };
+        format!("{}: {did}", self.title())
     }
 }
 
@@ -122,13 +137,7 @@ impl Reason for AnomalyStory {
         let first = self.transactions.iter().map(|transaction| transaction.asked).min();
         let mut paragraph = Paragraph::new(self.heading.clone(), first.unwrap_or(Time::ZERO));
         self.sentences.iter().for_each(|sentence| paragraph.line(sentence.clone()));
-        for transaction in &self.transactions {
-            let did = match transaction.did.is_empty() {
-                true => "the reply was empty".to_owned(),
-                false => listed(transaction.did.iter()),
-            };
-            paragraph.line(format!("{}: {did}", transaction.title()));
-        }
+        paragraph.lines.extend(self.transactions.iter().map(StoryTransaction::in_words));
         // Each sentence labels the arrow to the next box. In a cycle, the last arrow leads back to the first box.
         let mut arrows = self.sentences.iter().cloned();
         let boxes = self.transactions.iter().map(|transaction| TextBox {

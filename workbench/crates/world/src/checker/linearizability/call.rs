@@ -1,0 +1,73 @@
+//! An operation, as the search for a linearization sees it.
+
+/// An operation of a history. Times are the positions of events in that history.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Call {
+    /// When the operation was invoked.
+    pub start: usize,
+    /// When its response arrived. For an optional operation, the last time at which applying it can matter.
+    pub end: usize,
+    /// Whether a linearization may omit the operation.
+    pub is_optional: bool,
+    /// What the operation does.
+    pub access: Access,
+}
+
+/// What an operation does to the state. A register's values are represented by small numbers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+pub enum Access {
+    /// A read that returned this value.
+    Read(usize),
+    /// A write of this value.
+    Write(usize),
+    /// A compare-and-set.
+    Cas {
+        /// The value that the register must hold.
+        from: usize,
+        /// The value that replaces it.
+        to: usize,
+    },
+    /// Only the model knows what the operation does.
+    Opaque,
+}
+
+impl Call {
+    /// An operation that may have taken effect. `end` is `None` if its outcome is unknown.
+    pub fn new(start: usize, end: Option<usize>, access: Access) -> Call {
+        Call { start, end: end.unwrap_or(usize::MAX), is_optional: end.is_none(), access }
+    }
+
+    /// An operation that certainly had no effect. The search skips it.
+    pub fn without_effect(start: usize, access: Access) -> Call {
+        Call { start, end: start, is_optional: true, access }
+    }
+
+    /// Whether the operation can be part of a linearization.
+    pub fn matters(&self) -> bool {
+        !self.is_optional || self.start < self.end && !matches!(self.access, Access::Read(_))
+    }
+}
+
+impl Access {
+    /// The value that the register must hold before the operation, if any.
+    pub fn needs(self) -> Option<usize> {
+        match self {
+            Access::Read(value) | Access::Cas { from: value, .. } => Some(value),
+            Access::Write(_) | Access::Opaque => None,
+        }
+    }
+
+    /// The value that the operation writes, if any.
+    pub fn writes(self) -> Option<usize> {
+        match self {
+            Access::Write(value) | Access::Cas { to: value, .. } => Some(value),
+            Access::Read(_) | Access::Opaque => None,
+        }
+    }
+
+    pub(super) fn is_write(self) -> bool {
+        matches!(self, Access::Write(_))
+    }
+}

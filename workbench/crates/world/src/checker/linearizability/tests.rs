@@ -1,0 +1,188 @@
+//! Compares the search with brute force on random histories of a register.
+
+use rand::RngExt;
+use rand::rngs::StdRng;
+
+use super::register::Register;
+use super::search::{Optional, Search};
+use super::timeline::Timeline;
+use super::{Access, Call, Model, Outcome, default_step_limit, search, search_register};
+use crate::random;
+
+/// How a random history is generated.
+struct Shape {
+    operations: usize,
+    clients: usize,
+    values: usize,
+    unknown_outcomes: f64,
+    wrong_results: f64,
+}
+
+/// Clients take turns at random to invoke an operation, have it executed, or receive its response.
+fn history(shape: &Shape, rng: &mut StdRng) -> Vec<Call> {
+    let (mut calls, mut held) = (vec![], 0);
+    let mut running: Vec<Option<(usize, bool)>> = vec![None; shape.clients];
+    for time in 0..3 * shape.operations {
+        let client = &mut running[rng.random_range(0..shape.clients)];
+        let [from, to] = [(); 2].map(|()| rng.random_range(0..shape.values));
+        *client = match *client {
+            None => {
+                let accesses = [Access::Read(to), Access::Write(to), Access::Cas { from, to }];
+                calls.push(Call::new(time, None, accesses[rng.random_range(0..3)]));
+                Some((calls.len() - 1, false))
+            }
+            Some(_) if rng.random_bool(shape.unknown_outcomes / 2.0) => None,
+            Some((index, false)) => {
+                let access = &mut calls[index].access;
+                if !rng.random_bool(shape.wrong_results)
+                    && let Access::Read(value) | Access::Cas { from: value, .. } = access
+                {
+                    *value = held;
+                }
+                held = access.writes().unwrap_or(held);
+                Some((index, true))
+            }
+            Some((index, true)) => {
+                calls[index] = Call::new(calls[index].start, Some(time), calls[index].access);
+                None
+            }
+        };
+    }
+    calls
+}
+
+fn small_history(seed: u64) -> Vec<Call> {
+    let rng = &mut random::generator(seed, "test");
+    let shape = Shape {
+        operations: rng.random_range(1..=10),
+        clients: rng.random_range(1..=5),
+        values: rng.random_range(2..=4),
+        unknown_outcomes: rng.random_range(0.0..0.4),
+        wrong_results: 0.4,
+    };
+    history(&shape, rng)
+}
+
+/// Tries every order of the operations in `left`. Returns the latest response that any order waits for, or
+/// `usize::MAX` if an order explains all responses.
+fn brute_force(calls: &[Call], left: &mut Vec<usize>, held: usize) -> usize {
+    let deadline = left.iter().map(|index| calls[*index].end).min().unwrap_or(usize::MAX);
+    let mut furthest = deadline;
+    for position in 0..left.len() {
+        let call = calls[left[position]];
+        let is_possible = call.access.needs().is_none_or(|value| value == held);
+        if furthest < usize::MAX && call.start < deadline && is_possible {
+            let index = left.remove(position);
+            furthest = furthest.max(brute_force(calls, left, call.access.writes().unwrap_or(held)));
+            left.insert(position, index);
+        }
+    }
+    furthest
+}
+
+/// Checks that `order` is a linearization of everything that ended before the time `end`.
+fn assert_valid_until(end: usize, order: &[usize], calls: &[Call]) {
+    let mut held = 0;
+    for (position, &index) in order.iter().enumerate() {
+        held = Register(calls).apply(&held, index).expect("a possible result");
+        let may_follow = |later: &usize| *later != index && calls[index].start < calls[*later].end;
+        assert!(order[position + 1..].iter().all(may_follow), "{order:?} of {calls:?}");
+    }
+    assert!((0..calls.len()).all(|index| calls[index].end >= end || order.contains(&index)));
+}
+
+/// A register about which the search knows nothing, like a user's model.
+struct Opaque<'a>(Register<'a>);
+
+impl Model for Opaque<'_> {
+    type State = usize;
+
+    fn apply(&self, held: &usize, call: usize) -> Option<usize> {
+        self.0.apply(held, call)
+    }
+
+    fn fingerprint(&self, held: &usize) -> u128 {
+        self.0.fingerprint(held)
+    }
+}
+
+/// The response at which each kind of search gets stuck, or `usize::MAX` if it finds a linearization.
+fn obstacles(calls: &[Call]) -> [usize; 2] {
+    let opaque: Vec<Call> =
+        calls.iter().map(|call| Call { access: Access::Opaque, ..*call }).collect();
+    let opaque = search(&opaque, &Opaque(Register(calls)), 0, u64::MAX);
+    [search_register(calls, 0, u64::MAX), opaque].map(|outcome| match outcome {
+        Outcome::Stuck { rejected, orders } => {
+            assert!(!orders.is_empty());
+            orders.iter().for_each(|order| assert_valid_until(calls[rejected].end, order, calls));
+            calls[rejected].end
+        }
+        Outcome::Linearizable(_) => usize::MAX,
+        Outcome::GivenUp => panic!("the search has no limit"),
+    })
+}
+
+#[test]
+fn the_search_gets_as_far_as_brute_force() {
+    const HISTORIES: u64 = 20_000;
+    let mut invalid = 0;
+    for seed in 0..HISTORIES {
+        let calls = small_history(seed);
+        let expected = brute_force(&calls, &mut (0..calls.len()).collect(), 0);
+        assert_eq!(obstacles(&calls), [expected; 2], "seed {seed}: {calls:?}");
+        invalid += u64::from(expected < usize::MAX);
+    }
+    assert!((HISTORIES / 5..HISTORIES / 2).contains(&invalid), "{invalid} are invalid");
+}
+
+#[test]
+fn the_shortcuts_for_registers_do_not_change_the_result_of_a_longer_history() {
+    let shape =
+        Shape { operations: 60, clients: 6, values: 4, unknown_outcomes: 0.05, wrong_results: 0.1 };
+    for seed in 0..300 {
+        let [register, opaque] = obstacles(&history(&shape, &mut random::generator(seed, "test")));
+        assert_eq!(register, opaque, "seed {seed}");
+    }
+}
+
+#[test]
+fn no_response_of_a_valid_history_is_impassable() {
+    let shape =
+        Shape { operations: 20, clients: 5, values: 4, unknown_outcomes: 0.1, wrong_results: 0.0 };
+    for seed in 0..1_000 {
+        let calls = history(&shape, &mut random::generator(seed, "test"));
+        let register = Register(&calls);
+        let mut search = Search::new(&calls, &register, 0);
+        for position in 0..Timeline::new(&calls).last_position() {
+            for optional in [Optional::Once, Optional::Reusable] {
+                assert!(
+                    !search.is_impassable(position, optional, u64::MAX),
+                    "seed {seed} at {position}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_stale_read_after_many_concurrent_writes_is_found() {
+    for writes in [16, 64] {
+        let write = |value| Call::new(value, Some(writes + value), Access::Write(value));
+        let mut calls: Vec<Call> = (1..=writes).map(write).collect();
+        calls.push(Call::new(3 * writes, Some(4 * writes), Access::Read(0)));
+        let outcome = search_register(&calls, 0, default_step_limit(calls.len()));
+        assert!(matches!(outcome, Outcome::Stuck { rejected, .. } if rejected == writes));
+    }
+}
+
+#[test]
+fn a_long_history_needs_few_steps_per_operation_even_if_its_last_read_is_wrong() {
+    let (operations, values) = (20_000, 5);
+    let shape =
+        Shape { operations, clients: 10, values, unknown_outcomes: 0.01, wrong_results: 0.0 };
+    let mut calls = history(&shape, &mut random::generator(1, "test"));
+    let max_steps = 20 * operations as u64;
+    assert!(matches!(search_register(&calls, 0, max_steps), Outcome::Linearizable(_)));
+    calls.push(Call::new(3 * operations, Some(4 * operations), Access::Read(values)));
+    assert!(matches!(search_register(&calls, 0, max_steps), Outcome::Stuck { .. }));
+}

@@ -1,0 +1,112 @@
+//! A cursor that moves through the ends of a history's operations, and knows which operations are running.
+
+use foldhash::fast::FixedState;
+use indexmap::IndexMap;
+
+use super::call::{Access, Call};
+
+/// The operations of a history, and a position in it. Operations are identified by their index in `calls`.
+pub struct Timeline<'a> {
+    pub calls: &'a [Call],
+    /// The operations, in the order of their ends. A *position* is an index into this list.
+    ends: Vec<usize>,
+    /// Identical optional operations are interchangeable, so they form a queue, in which this is each one's successor.
+    /// The first operation of a queue represents all of them in `ends` and `running`.
+    successors: Vec<Option<usize>>,
+    /// Whether each operation appears in `ends`.
+    is_listed: Vec<bool>,
+    position: usize,
+    started: usize,
+    running: Vec<usize>,
+}
+
+impl<'a> Timeline<'a> {
+    /// A timeline at its first position. `calls` must be sorted by `start`.
+    pub fn new(calls: &'a [Call]) -> Timeline<'a> {
+        let mut successors = vec![None; calls.len()];
+        let mut is_listed: Vec<bool> = calls.iter().map(Call::matters).collect();
+        let mut last_of_queue = IndexMap::with_hasher(FixedState::default());
+        for (index, call) in calls.iter().enumerate() {
+            if is_listed[index]
+                && call.is_optional
+                && call.access != Access::Opaque
+                && let Some(previous) = last_of_queue.insert((call.access, call.end), index)
+            {
+                successors[previous] = Some(index);
+                is_listed[index] = false;
+            }
+        }
+        let mut ends: Vec<usize> = (0..calls.len()).filter(|index| is_listed[*index]).collect();
+        ends.sort_by_key(|index| (calls[*index].end, calls[*index].is_optional));
+        let mut timeline = Timeline {
+            calls,
+            ends,
+            successors,
+            is_listed,
+            position: 0,
+            started: 0,
+            running: vec![],
+        };
+        timeline.start_calls();
+        timeline
+    }
+
+    /// The position after the last end.
+    pub fn last_position(&self) -> usize {
+        self.ends.len()
+    }
+
+    /// The operation that ends at `position`.
+    pub fn ending_at(&self, position: usize) -> usize {
+        self.ends[position]
+    }
+
+    /// How many operations have been invoked.
+    pub fn started(&self) -> usize {
+        self.started
+    }
+
+    /// The operations in progress, in the order of their invocations. Includes the operation that is ending.
+    pub fn running(&self) -> &[usize] {
+        &self.running
+    }
+
+    /// The next operation in the queue of the optional operation `call`.
+    pub fn successor(&self, call: usize) -> Option<usize> {
+        self.successors[call]
+    }
+
+    /// Moves the cursor. The cost is proportional to the distance.
+    pub fn seek(&mut self, position: usize) {
+        while self.position < position {
+            self.running.remove(self.rank(self.ends[self.position]));
+            self.position += 1;
+            self.start_calls();
+        }
+        while self.position > position {
+            self.position -= 1;
+            let ending = self.ends[self.position];
+            while self.calls[self.started - 1].start > self.calls[ending].end {
+                self.started -= 1;
+            }
+            self.running.truncate(self.rank(self.started));
+            self.running.insert(self.rank(ending), ending);
+        }
+    }
+
+    /// How many running operations were invoked before `call`.
+    pub fn rank(&self, call: usize) -> usize {
+        self.running.partition_point(|other| *other < call)
+    }
+
+    fn start_calls(&mut self) {
+        let Some(&ending) = self.ends.get(self.position) else { return };
+        while self.calls.get(self.started).is_some_and(|next| next.start <= self.calls[ending].end)
+        {
+            if self.is_listed[self.started] {
+                self.running.push(self.started);
+            }
+            self.started += 1;
+        }
+    }
+}
