@@ -1,27 +1,32 @@
 //! `workbench check`: judges a stored run again, or judges a history that another tool has recorded.
 
-use std::io;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use runner::console::{Console, print_stderr};
-use world::checker::stats;
 use world::error::Error;
 use world::numbers::whole;
 use world::text::{counted, wrap};
-use world::workload::{Input, ModelName, WorkloadKind, WorkloadOptions};
+use world::workload::imported::Effort;
+use world::workload::{
+    ModelName, WorkloadKind, WorkloadOptions, check_imported_transactions, lin_kv,
+};
 
 use super::exit::print;
 use super::single_run::conclude::judge_again;
-use crate::import::{self, ImportedHistory};
+use crate::import::{self, Import, STDIN, Settings};
 use crate::store::{FILES, Store};
+
+/// How many violations are explained without `--explain-all`.
+const EXPLANATIONS: usize = 3;
 
 const HISTORY: &str = "For a history file";
 
 /// Judges a stored run again (like Maelstrom's analyze), or judges a history from Jepsen or another tool
 #[derive(Args)]
 pub struct CheckArguments {
-    /// A run's folder, or a history file (EDN or JSON) of register operations or transactions
+    /// A run's folder, or a history of register operations or transactions: EDN, JSON, Jepsen's history.txt or a log,
+    /// optionally compressed with gzip. `-` reads standard input
     #[arg(value_name = "PATH", default_value = "store/latest")]
     store: PathBuf,
 
@@ -33,9 +38,23 @@ pub struct CheckArguments {
     #[arg(long, value_name = "NAMES", value_delimiter = ',', help_heading = HISTORY)]
     consistency_models: Vec<ModelName>,
 
-    /// The maximum number of steps in the search for a linearization of one register [default: 1000000]
+    /// The value that every register starts with, in EDN [default: nil]
+    #[arg(long, value_name = "VALUE", allow_negative_numbers = true, help_heading = HISTORY)]
+    initial_value: Option<String>,
+
+    /// Take a read of nil to mean that the register was empty. By default, as in Knossos, it means that the result is
+    /// unknown
+    #[arg(long, help_heading = HISTORY)]
+    strict_nil: bool,
+
+    /// The maximum number of steps in the search for a linearization of one register, or for a serial order of the
+    /// transactions [default: 10000000, plus 100 per operation]
     #[arg(long, value_name = "N", value_parser = whole(0..=u64::MAX), help_heading = HISTORY)]
     max_search_steps: Option<u64>,
+
+    /// Explain every violation, not only the first three
+    #[arg(long, help_heading = HISTORY)]
+    explain_all: bool,
 }
 
 /// Parses the name of a checker. Also accepts the names used by Jepsen's checkers (Knossos and Elle).
@@ -51,15 +70,23 @@ fn checker(name: &str) -> Result<WorkloadKind, &'static str> {
 impl CheckArguments {
     /// Prints the summary. Returns the exit status of the verdict.
     pub fn run(&self) -> Result<u8, Error> {
-        let flags = WorkloadOptions {
-            max_search_steps: self.max_search_steps,
-            ..WorkloadOptions::of_models(&self.consistency_models)
-        };
-        let has_flags = self.workload.is_some() || flags != WorkloadOptions::default();
+        let has_flags = self.workload.is_some()
+            || self.max_search_steps.is_some()
+            || self.explain_all
+            || self.checker_flags().next().is_some();
+        if self.store == Path::new(STDIN) {
+            return self.check_history();
+        }
+        if !self.store.exists() && !is_named_like_a_run(&self.store) {
+            return Err(Error::Asked(format!(
+                "{} does not exist: pass a history file, or the folder that a run prints",
+                self.store.display()
+            )));
+        }
         // A file such as `store/latest/history.json` means the whole run, unless the user passed flags.
         let run = run_that_wrote(&self.store);
         if !self.store.is_dir() && (has_flags || self.store.exists() && run.is_none()) {
-            return check_history(import::read(&self.store, self.workload)?, &flags);
+            return self.check_history();
         }
         if has_flags {
             let history = self.store.join("history.json");
@@ -72,6 +99,56 @@ impl CheckArguments {
         print(&text)?;
         Ok(results.verdict.exit_status())
     }
+
+    /// The given flags that suit only one kind of history, each with whether that kind is registers.
+    fn checker_flags(&self) -> impl Iterator<Item = (&'static str, bool)> {
+        let flags = [
+            (!self.consistency_models.is_empty(), ("--consistency-models", false)),
+            (self.initial_value.is_some(), ("--initial-value", true)),
+            (self.strict_nil, ("--strict-nil", true)),
+        ];
+        flags.into_iter().filter_map(|(is_given, flag)| is_given.then_some(flag))
+    }
+
+    fn check_history(&self) -> Result<u8, Error> {
+        let console = Console::brief();
+        let settings = Settings {
+            workload: self.workload,
+            initial_value: self.initial_value.as_deref(),
+            is_nil_strict: self.strict_nil,
+        };
+        let Import { workload, history, initial_value, notes, unchecked } =
+            console.patiently("reading the history", || import::read(&self.store, &settings))?;
+        let has_registers = workload == WorkloadKind::LinKv;
+        if let Some((flag, _)) = self.checker_flags().find(|(_, suits)| *suits != has_registers) {
+            let name = workload.name();
+            return Err(Error::Asked(format!("{flag} has no effect on {name}: remove the flag")));
+        }
+        let operations = counted(history.history.operations().len(), "operation");
+        print_stderr(&format!("{}: {operations}", workload.name()));
+        notes.iter().for_each(|note| print_stderr(wrap("", "", note).trim_end()));
+
+        let explanations = if self.explain_all { usize::MAX } else { EXPLANATIONS };
+        let effort = Effort::new(self.max_search_steps, explanations);
+        let models = WorkloadOptions::of_models(&self.consistency_models);
+        let mut conclusion = console.patiently("checking the history", || match has_registers {
+            true => lin_kv::check_imported(&history, initial_value, effort),
+            false => check_imported_transactions(&history, workload, &models, effort),
+        });
+        conclusion.sentences.extend(unchecked);
+        if conclusion.unexplained > 0 {
+            let more = counted(conclusion.unexplained, "more explanation");
+            conclusion.sentences.push(format!("Pass --explain-all for {more}"));
+        }
+        print(&format!("{}\n{}\n", conclusion.in_words(), conclusion.verdict.last_line()))?;
+        Ok(conclusion.verdict.exit_status())
+    }
+}
+
+/// Whether a path that doesn't exist was probably meant as a run, such as `store/latest`.
+fn is_named_like_a_run(path: &Path) -> bool {
+    let is_in_store = path.iter().any(|part| part == "store");
+    path.ends_with("latest") || is_in_store && path.extension().is_none()
 }
 
 /// The folder of a run, if `file` is one of the files that the workbench writes there.
@@ -79,49 +156,4 @@ fn run_that_wrote(file: &Path) -> Option<&Path> {
     let folder = file.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."));
     let is_known = FILES.iter().any(|name| file.ends_with(name));
     (is_known && Store::folder(folder).has("run.json")).then_some(folder)
-}
-
-fn check_history(imported: ImportedHistory, flags: &WorkloadOptions) -> Result<u8, Error> {
-    let ImportedHistory { workload, nodes, history, notes } = imported;
-    let given = [
-        ("consistency-models", !flags.consistency_models.is_empty()),
-        ("max-search-steps", flags.max_search_steps.is_some()),
-    ];
-    if let Some((flag, _)) =
-        given.iter().find(|(flag, is_given)| *is_given && !workload.flags().contains(flag))
-    {
-        return Err(Error::Asked(format!(
-            "--{flag} has no effect on {}: remove the flag",
-            workload.name()
-        )));
-    }
-    print_stderr(&format!(
-        "{}: {}",
-        workload.name(),
-        counted(history.operations().len(), "operation")
-    ));
-    notes.iter().for_each(|note| print_stderr(wrap("", "", note).trim_end()));
-    let input = Input {
-        workload,
-        nodes: &nodes,
-        history: &history,
-        traffic: &Default::default(),
-        invalid_output: &Default::default(),
-        unexpected_replies: &Default::default(),
-        availability: None,
-        strict: false,
-        targets: Default::default(),
-        options: flags,
-    };
-    // Unlike the usual check, `check_scenario` doesn't return an unknown verdict just because the history is short.
-    let results =
-        Console::brief().patiently("checking the history", || workload.check_scenario(&input));
-    let explanation = results.explain(&nodes, &history, &mut io::empty());
-    let explanation = explanation
-        .map_err(|source| Error::System { doing: "explain the history".into(), source })?;
-    let summary =
-        results.failure().unwrap_or_else(|| results.success(&stats::check(&history, |_| false)));
-    let (summary, verdict) = (wrap("", "", &format!("{summary}.")), results.verdict());
-    print(&format!("{}\n{summary}\n{}\n", explanation.in_words(&[]), verdict.last_line()))?;
-    Ok(verdict.exit_status())
 }

@@ -1,61 +1,223 @@
-//! One event of a history that another tool has recorded.
+//! The events of a history, whatever its format, and where each is in its file.
 
-use serde_json::Value as Json;
+use std::collections::BTreeMap;
+use std::fmt;
+
+use chrono::DateTime;
 use world::record::history::Kind;
-use world::text::{ID, cut};
+use world::text::{ID, cut, joined};
 
-/// An example event to show in error messages.
-pub const EXAMPLE: &str = "{:process 0, :type :invoke, :f :read, :value nil}";
+use super::edn::Value;
 
-pub struct ForeignEvent {
-    pub process: u64,
-    pub kind: Kind,
-    pub f: &'static str,
-    pub value: Json,
-    /// In nanoseconds.
-    pub time: Option<i64>,
-    pub node: Option<String>,
-    pub error: String,
+/// The most events in a history. Each takes a few hundred bytes of memory.
+const MAX_EVENTS: u32 = 5_000_000;
+
+/// Where an event is in its file. Both numbers count from 1.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Location {
+    pub line: u32,
+    /// The event's number among all events, including those of the nemesis.
+    pub number: u32,
+    /// Whether the previous event starts on the same line.
+    pub shares_line: bool,
 }
 
-impl ForeignEvent {
-    /// Parses a client's event. Returns `None` for a nemesis event.
-    pub fn of_client(json: Json) -> Result<Option<ForeignEvent>, String> {
-        let Json::Object(fields) = json else {
-            return Err(format!("expected an event such as {EXAMPLE}"));
-        };
-        let field = |name| fields.get(name).unwrap_or(&Json::Null);
-        let wrong = |name, expected| match field(name) {
-            Json::Null => format!("the event has no `{name}`: it must be {expected}"),
-            found => format!("`{name}` must be {expected}, but is {}", cut(found, ID)),
-        };
-        if keyword(field("process")) == "nemesis" {
-            return Ok(None);
+impl fmt::Display for Location {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.shares_line {
+            true => write!(f, "line {}, event {}", self.line, self.number),
+            false => write!(f, "line {}", self.line),
         }
-        let process = field("process")
-            .as_u64()
-            .ok_or_else(|| wrong("process", "a whole number, or nemesis"))?;
-        let kinds = [Kind::Invoke, Kind::Ok, Kind::Fail, Kind::Info];
-        let kind = kinds.into_iter().find(|kind| kind.name() == keyword(field("type")));
-        let kind = kind.ok_or_else(|| wrong("type", "invoke, ok, fail or info"))?;
-        // The Elle transaction checker ignores `f`, so histories written for Elle may omit it.
-        let f = if field("f").is_null() { "txn" } else { keyword(field("f")) };
-        let f = ["read", "write", "cas", "txn"].into_iter().find(|known| *known == f);
-        let f = f.ok_or_else(|| {
-            wrong("f", "read, write or cas for registers, or txn for transactions")
-        })?;
-        let error = match field("error") {
-            Json::Null => String::new(),
-            Json::String(text) => text.clone(),
-            other => other.to_string(),
-        };
-        let (time, node) = (field("time").as_i64(), field("node").as_str().map(str::to_owned));
-        let value = field("value").clone();
-        Ok(Some(ForeignEvent { process, kind, f, value, time, node, error }))
     }
 }
 
-/// The name of an EDN keyword: `ok` for both `":ok"` and `"ok"`. Empty if `json` is not a string.
-pub fn keyword(json: &Json) -> &str {
-    json.as_str().unwrap_or_default().trim_start_matches(':')
+/// A timestamp in any unit, in billionths, so that whole and fractional timestamps can be compared.
+pub type Timestamp = i128;
+
+const BILLION: i128 = 1_000_000_000;
+
+/// An invocation or a completion. A missing field is `Nil`.
+pub struct Event<'a> {
+    pub location: Location,
+    pub process: Value<'a>,
+    pub kind: Kind,
+    pub f: Value<'a>,
+    pub value: Value<'a>,
+    pub time: Option<Timestamp>,
+    pub index: Option<i64>,
+    /// The fields that most events don't have.
+    details: Option<Box<Details<'a>>>,
+}
+
+#[derive(Default)]
+struct Details<'a> {
+    key: Value<'a>,
+    node: Value<'a>,
+    error: Value<'a>,
+}
+
+impl<'a> Event<'a> {
+    pub fn key(&self) -> Option<&Value<'a>> {
+        self.details.as_ref().map(|details| &details.key).filter(|key| !key.is_nil())
+    }
+
+    pub fn node(&self) -> Option<&str> {
+        self.details.as_ref()?.node.name()
+    }
+
+    /// The event's error or, if it has none, its type.
+    pub fn error(&self) -> String {
+        match self.details.as_ref().map(|details| &details.error) {
+            None | Some(Value::Nil) => format!(":{}", self.kind.name()),
+            Some(Value::String(text)) => text.to_string(),
+            Some(other) => other.to_string(),
+        }
+    }
+
+    /// An error message about this event.
+    pub fn rejection(&self, why: impl fmt::Display) -> String {
+        format!("{}: {why}", self.location)
+    }
+}
+
+/// The fields of an event, as its file has them.
+#[derive(Default)]
+pub struct Fields<'a> {
+    pub process: Value<'a>,
+    pub kind: Value<'a>,
+    pub f: Value<'a>,
+    pub value: Value<'a>,
+    pub error: Value<'a>,
+    pub key: Value<'a>,
+    pub node: Value<'a>,
+    pub time: Value<'a>,
+    pub index: Value<'a>,
+    /// The names of all other fields.
+    pub others: Vec<Value<'a>>,
+}
+
+impl<'a> Fields<'a> {
+    /// Takes the fields from a map or a record. Their names may be in any case, as Go writes them in JSON.
+    pub fn of(event: Value<'a>) -> Result<Fields<'a>, String> {
+        let entries = match event {
+            Value::Map(entries) => entries,
+            Value::Tagged(record) => return Fields::of(record.1),
+            other => return Err(not_an_event(other)),
+        };
+        let mut fields = Fields::default();
+        for (name, value) in entries {
+            let field = match &*name.name().unwrap_or_default().trim().to_ascii_lowercase() {
+                "process" => &mut fields.process,
+                "type" => &mut fields.kind,
+                "f" => &mut fields.f,
+                "value" => &mut fields.value,
+                "error" => &mut fields.error,
+                "key" => &mut fields.key,
+                "node" => &mut fields.node,
+                "time" => &mut fields.time,
+                "index" => &mut fields.index,
+                _ => {
+                    fields.others.push(name);
+                    continue;
+                }
+            };
+            if !std::mem::replace(field, value).is_nil() {
+                return Err(format!("the event has the field {} twice", cut(name, ID)));
+            }
+        }
+        Ok(fields)
+    }
+}
+
+/// The error message for something that should have been an event.
+pub fn not_an_event(found: impl fmt::Display) -> String {
+    let example = "{:process 0, :type :invoke, :f :read, :value nil}";
+    format!("expected an event such as {example}, but found `{}`", cut(found, ID))
+}
+
+/// The kind of event that a `type` field names.
+pub fn kind(value: &Value) -> Option<Kind> {
+    let name = value.name()?;
+    [Kind::Invoke, Kind::Ok, Kind::Fail, Kind::Info].into_iter().find(|kind| kind.name() == name)
+}
+
+/// The events of a file in their order, without those of the nemesis.
+#[derive(Default)]
+pub struct Events<'a> {
+    pub all: Vec<Event<'a>>,
+    last: Location,
+    /// The fields that no checker uses, each with its first occurrence.
+    unused: BTreeMap<Value<'a>, Location>,
+}
+
+impl<'a> Events<'a> {
+    /// Adds the event that starts on `line`. An error includes the line.
+    pub fn add(&mut self, line: u32, fields: Result<Fields<'a>, String>) -> Result<(), String> {
+        let (number, shares_line) = (self.last.number + 1, line == self.last.line);
+        self.last = Location { line, number, shares_line };
+        fields.and_then(|fields| self.push(fields)).map_err(|why| format!("{}: {why}", self.last))
+    }
+
+    fn push(&mut self, fields: Fields<'a>) -> Result<(), String> {
+        let Fields { process, kind: type_, f, value, error, key, node, time, index, others } =
+            fields;
+        if self.last.number > MAX_EVENTS {
+            return Err(format!(
+                "the history exceeds the limit of {MAX_EVENTS} events: split it by key, or check its beginning"
+            ));
+        }
+        if process.name() == Some("nemesis") {
+            return Ok(());
+        }
+        let kind = kind(&type_).ok_or_else(|| match type_ {
+            Value::Nil => "the event has no `type`: it must be invoke, ok, fail or info".to_owned(),
+            _ => format!("`type` must be invoke, ok, fail or info, but is {}", cut(&type_, ID)),
+        })?;
+        let time = match timestamp(&time) {
+            None if !time.is_nil() => {
+                let time = cut(time, 2 * ID);
+                return Err(format!(
+                    "`time` must be a number or a date such as \"2025-01-31T12:00:00.5Z\", but is {time}"
+                ));
+            }
+            time => time,
+        };
+        for name in others {
+            self.unused.entry(name).or_insert(self.last);
+        }
+        let index = if let Value::Integer(index) = index { Some(index) } else { None };
+        let has_details = !(key.is_nil() && node.is_nil() && error.is_nil());
+        let details = has_details.then(|| Box::new(Details { key, node, error }));
+        self.all.push(Event { location: self.last, process, kind, f, value, time, index, details });
+        Ok(())
+    }
+
+    /// A note that lists the fields that no checker uses, if there are any.
+    pub fn unused_fields(&self) -> Option<String> {
+        const MAX_LISTED: usize = 20;
+        let fields = self.unused.iter().take(MAX_LISTED);
+        let fields = fields.map(|(name, location)| format!("{} ({location})", cut(name, ID)));
+        let more = self.unused.len().checked_sub(MAX_LISTED).filter(|more| *more > 0);
+        let list = joined(fields.chain(more.map(|more| format!("{more} more"))), "and");
+        (!list.is_empty()).then(|| format!("The check doesn't use these fields: {list}."))
+    }
+}
+
+fn timestamp(value: &Value) -> Option<Timestamp> {
+    match value {
+        Value::Integer(integer) => Some(i128::from(*integer) * BILLION),
+        Value::Number(text) => {
+            let float: f64 = text.trim_end_matches('M').parse().ok()?;
+            let whole = (float.trunc() as i128).checked_mul(BILLION)?;
+            whole.checked_add((float.fract() * 1e9) as i128)
+        }
+        Value::String(text) => match text.parse::<i64>() {
+            Ok(integer) => timestamp(&Value::Integer(integer)),
+            Err(_) => {
+                DateTime::parse_from_rfc3339(text).ok()?.timestamp_nanos_opt().map(i128::from)
+            }
+        },
+        Value::Tagged(instant) => timestamp(&instant.1),
+        _ => None,
+    }
 }

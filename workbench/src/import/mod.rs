@@ -1,82 +1,128 @@
-//! Reads a history that another tool has recorded, in one of Jepsen's formats.
+//! Reads a history that another tool has recorded. The book's page "Check a history" describes the formats.
 //!
-//! A history is a sequence of events, with or without brackets around it. Each event is an EDN map, a JSON object, or a
-//! line as in `history.txt`:
+//! Whatever could change the verdict is used, rejected with its line, or mentioned in a note. The steps are:
 //!
-//! ```text
-//! {:process 0, :type :invoke, :f :write, :value 3}
-//! {"process": 0, "type": "invoke", "f": "write", "value": 3}
-//! 0  :invoke  :write  3
-//! ```
-//!
-//! The file is read twice: once to learn what kind of history it is, and once to convert it.
+//! 1. `source` reads the text, and `formats` parses it into events, whose fields are `edn` values.
+//! 2. `operation` pairs each invocation with its completion, and `order` sorts them by time.
+//! 3. `registers` or `transactions` interprets the values, and replaces them with numbers (`terms`).
+//! 4. `assemble` builds the history for the checkers.
 
-mod convert;
+mod assemble;
 mod edn;
 mod event;
+mod formats;
+mod operation;
+mod order;
+mod registers;
+mod source;
+mod terms;
+mod transactions;
 
-use std::fs::File;
-use std::io::{self, Read};
 use std::path::Path;
 
-use serde::de::Error as _;
-use serde_json::Value as Json;
 use world::error::Error;
-use world::json::file::{read_lines, read_list, read_text};
-use world::workload::WorkloadKind;
+use world::workload::WorkloadKind::{self, LinKv};
+use world::workload::imported::ImportedHistory;
 
-pub use self::convert::ImportedHistory;
-use self::convert::{Converter, Survey};
-use self::event::ForeignEvent;
+use self::edn::{Parser, Value};
+use self::operation::Operation;
+pub use self::source::STDIN;
+use self::terms::Terms;
 
-const MAX_BYTES: usize = 64_000_000;
-
-/// Reads the history in the file `path`. If `workload` is `None`, it is inferred from the operations.
-pub fn read(path: &Path, workload: Option<WorkloadKind>) -> Result<ImportedHistory, Error> {
-    let mut bytes = vec![];
-    let read = |file: File| file.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes);
-    File::open(path).and_then(read).map_err(Error::path("read", path))?;
-    parse(&bytes, workload).map_err(|why| Error::Asked(format!("{}: {why}", path.display())))
+/// What the user has said about a history.
+pub struct Settings<'a> {
+    /// The checker. If `None`, it is inferred from the operations.
+    pub workload: Option<WorkloadKind>,
+    /// The initial value of every register, in EDN.
+    pub initial_value: Option<&'a str>,
+    /// Whether a read of nil means that the register was empty, rather than that the result is unknown.
+    pub is_nil_strict: bool,
 }
 
-fn parse(bytes: &[u8], workload: Option<WorkloadKind>) -> Result<ImportedHistory, String> {
-    if bytes.len() > MAX_BYTES {
-        let line = String::from_utf8_lossy(bytes).lines().count();
-        return Err(format!(
-            "line {line} exceeds the limit of {} MB for a history: split it by key, or check its beginning",
-            MAX_BYTES / 1_000_000
-        ));
+/// A history that is ready for its checker.
+pub struct Import {
+    pub workload: WorkloadKind,
+    pub history: ImportedHistory,
+    /// The number that represents the registers' initial value, if the user has set one.
+    pub initial_value: Option<i64>,
+    /// Sentences about the parts of the file that were not used, and about what was assumed.
+    pub notes: Vec<String>,
+    /// Says which results the checker won't examine, if there are any.
+    pub unchecked: Option<String>,
+}
+
+/// Reads the history at `path`, which may be [`STDIN`].
+pub fn read(path: &Path, settings: &Settings) -> Result<Import, Error> {
+    let initial_value = settings.initial_value.map(initial_value).transpose()?;
+    let text = source::read(path)?;
+    parse(&text, settings, initial_value.as_ref()).map_err(|why| source::rejection(path, &why))
+}
+
+fn initial_value(text: &str) -> Result<Value<'_>, Error> {
+    let reject = |why: &str| {
+        Error::Asked(format!(
+            "--initial-value must be a value such as 0, :empty or '\"text\"', but {why}"
+        ))
+    };
+    match Parser::only_value(text) {
+        Ok(Value::Symbol("null")) => Ok(Value::Nil),
+        // The shell has probably removed the quotes of a string.
+        Ok(Value::Symbol(_)) => Err(reject("it has no quotes")),
+        Ok(value) => Ok(value),
+        Err(error) => Err(reject(&error.message)),
     }
-    let text = read_text(bytes).map_err(|error| error.to_string())?;
-    let mut survey = Survey::default();
-    for_each_event(&text, &mut |event| survey.add(&event))?;
-    let mut converter = Converter::new(survey, workload)?;
-    for_each_event(&text, &mut |event| converter.add(event))?;
-    Ok(converter.finish())
 }
 
-/// Calls `take` with each client event, and skips other events. Adds the line number to any error.
-fn for_each_event(
-    text: &str,
-    take: &mut dyn FnMut(ForeignEvent) -> Result<(), String>,
-) -> Result<(), String> {
-    // The JSON readers may retry a rejected item to find its line number. Remember the error, and return it again.
-    let mut rejection = Ok(());
-    let mut take = |json| {
-        rejection.clone()?;
-        rejection =
-            ForeignEvent::of_client(json).and_then(|event| event.map_or(Ok(()), &mut *take));
-        rejection.clone()
+fn parse(text: &str, settings: &Settings, initial_value: Option<&Value>) -> Result<Import, String> {
+    let mut notes = vec![];
+    let events = formats::read(text, &mut notes)?;
+    notes.extend(events.unused_fields());
+    let operations = operation::pair(&events.all, &mut notes)?;
+    let workload = workload(&operations, settings.workload)?;
+    let moments = order::moments(&operations, &mut notes)?;
+    let mut terms = Terms::new();
+    let numbered = match workload {
+        LinKv => registers::convert(&operations, settings.is_nil_strict, &mut terms)?,
+        _ => transactions::convert(&operations, workload, &mut terms, &mut notes)?,
     };
-    let mut start = text.chars().filter(|character| !character.is_whitespace());
-    let read: io::Result<()> = match [start.next(), start.next(), start.next()] {
-        [Some('['), Some('{'), Some('"')] => read_list(text.as_bytes(), |item| {
-            take(item.parse::<Json>().map_err(|error| error.to_string())?)
-        }),
-        [Some('{'), Some('"'), _] => read_lines(text.as_bytes(), |item| {
-            take(item.parse()?).map_err(serde_json::Error::custom)
-        }),
-        _ => return edn::for_each_event(text, &mut take),
+    let initial_value =
+        initial_value.filter(|value| !value.is_nil()).map(|value| terms.number(value));
+    let unchecked = match workload {
+        LinKv => {
+            registers::lenient_reads(&operations, &numbered, &moments, initial_value.is_some())
+        }
+        _ => None,
     };
-    read.map_err(|error| error.to_string())
+    let history = assemble::history(&operations, numbered, &moments, terms)?;
+    Ok(Import { workload, history, initial_value, notes, unchecked })
+}
+
+/// The checker that fits the operations. Fails if the user has `chosen` one that doesn't.
+fn workload(
+    operations: &[Operation],
+    chosen: Option<WorkloadKind>,
+) -> Result<WorkloadKind, String> {
+    let transaction = operations.iter().find(|operation| operation.is_transaction());
+    let is_register = |operation: &&Operation| {
+        !operation.is_transaction()
+            && operation.invocation.value.items().is_none_or(|items| !items.is_empty())
+    };
+    let found = match (transaction, operations.iter().find(is_register)) {
+        (None, _) => LinKv,
+        (Some(_), None) => transactions::workload(operations),
+        (Some(one), Some(other)) => {
+            let [one, other] = [one, other].map(|operation| operation.invocation);
+            let later = if one.location < other.location { other } else { one };
+            return Err(later.rejection(format!(
+                "the history mixes transactions ({}) with other operations ({}): check them separately",
+                one.location, other.location
+            )));
+        }
+    };
+    match chosen {
+        Some(chosen) if (chosen == LinKv) != (found == LinKv) => {
+            Err(format!("this is a history of {}, not of {}", found.name(), chosen.name()))
+        }
+        _ => Ok(chosen.unwrap_or(found)),
+    }
 }

@@ -1,0 +1,101 @@
+//! The notations in which a history may arrive.
+
+use std::io::Write;
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
+
+use super::{assert_check, check, check_with, in_turn};
+
+/// A stale read of key 7, as columns: process, type, name and value.
+const STALE_READ: [(u8, &str, &str, &str); 6] = [
+    (0, "invoke", "write", "[7, 1]"),
+    (0, "ok", "write", "[7, 1]"),
+    (0, "invoke", "write", "[7, 2]"),
+    (0, "ok", "write", "[7, 2]"),
+    (1, "invoke", "read", "[7, nil]"),
+    (1, "ok", "read", "[7, 1]"),
+];
+
+/// The events of `STALE_READ` as EDN, as columns and as JSON.
+fn notations() -> [[String; 6]; 3] {
+    let json = |(p, t, f, v): (u8, &str, &str, &str)| {
+        let v = v.replace("nil", "null");
+        format!(r#"{{"process": {p}, "type": "{t}", "f": "{f}", "value": {v}}}"#)
+    };
+    [
+        STALE_READ.map(|(p, t, f, v)| format!("{{:process {p} :type :{t} :f :{f} :value {v}}}")),
+        STALE_READ.map(|(p, t, f, v)| format!("{p}\t:{t}\t:{f}\t{v}")),
+        STALE_READ.map(json),
+    ]
+}
+
+#[test]
+fn every_notation_gives_the_same_output() {
+    let [edn, text, json] = notations();
+    let expected = check(edn.join("\n"), "");
+    assert!(expected.0 == 1 && expected.1.contains("key 7"), "{}", expected.1);
+    for history in [
+        format!("({})", edn.join(",\n")),
+        format!("\u{feff}{}\r\n\r\n", edn.join("\r\n")),
+        edn.map(|event| format!("#jepsen.history.Op{event}\n")).concat(),
+        text.join("\r\n"),
+        text.join("\r"),
+        json.join("\n"),
+        json.join("\n").replace("value", "Value"),
+        format!("[{}]", json.join(",\n")),
+    ] {
+        assert_eq!(check(&history, ""), expected, "{history}");
+    }
+    assert_eq!(check_with(text.join("\n"), "-"), expected);
+}
+
+#[test]
+fn a_gzip_file_is_decompressed() {
+    let mut encoder = GzEncoder::new(vec![], Compression::fast());
+    encoder.write_all(notations()[0].join("\n").as_bytes()).unwrap();
+    let compressed = encoder.finish().unwrap();
+    assert_check(&compressed, "", 1, "read 1 at p1 (line 5 to line 6)");
+    assert_check(&compressed[..40], "", 254, "the gzip file is damaged or truncated");
+}
+
+#[test]
+fn events_that_share_a_line_are_cited_by_their_numbers() {
+    let history = format!("[{}]", notations()[2].join(","));
+    assert_check(history, "", 1, "read 1 at p1 (event 5 to event 6)");
+}
+
+#[test]
+fn events_are_found_in_a_log() {
+    for events in notations() {
+        let lines = events.map(|event| format!("[12:00:01] INFO worker 3 - {event}\n"));
+        let log = format!("[12:00:00] INFO starting 2 workers\n{}done\n", lines.concat());
+        assert_check(&log, "", 1, "read 1 at p1 (line 6 to line 7)");
+        assert_check(&log, "", 1, "Skipped 2 lines without an event, starting at line 1");
+    }
+}
+
+#[test]
+fn an_error_may_span_lines_but_cannot_hide_an_event() {
+    let failure = "1 :invoke :read nil\n1 :fail :read nil [:refused {\n  3 attempts; \"n2\n}]\n";
+    let history = format!("{failure}{}", in_turn(&[":write 1", ":read 2"]));
+    assert_check(&history, "", 1, "Skipped 2 lines without an event, starting at line 3");
+    assert_check(format!("{failure}1 :invok :read nil"), "", 254, "line 5: `type` must be");
+}
+
+#[test]
+fn json_numbers_are_exact() {
+    let history = r#"{"process": 0, "type": "ok", "f": "write", "value": 100000000000000000001}
+        {"process": 1, "type": "ok", "f": "read", "value": 10000000000000000000LAST}"#;
+    assert_check(history.replace("LAST", "1"), "", 0, "linearizable");
+    assert_check(history.replace("LAST", "2"), "", 1, "had written 100000000000000000002");
+}
+
+#[test]
+fn whatever_is_not_used_is_reported_with_its_line() {
+    let history = r#"{:process :monitor, :type :info, :f :note}
+        {:process "alice", :type :invoke, :f :write, :value 1}
+        {:process "alice", :type :ok, :f :write, :value 1, :table "a"}"#;
+    assert_check(history, "", 0, "The check doesn't use these fields: :table (line 3)");
+    assert_check(history, "", 0, "so they are ignored: :monitor (line 1)");
+}

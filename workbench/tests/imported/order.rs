@@ -1,0 +1,43 @@
+//! The order of events in a file that joins the logs of several clients.
+
+use super::assert_check;
+
+/// Process 0 writes 1 and then 2. The file continues with process 1, which reads 1 from `start` to `end`.
+fn joined(field: &str, [start, end]: [&str; 2]) -> String {
+    format!(
+        "{{:process 0 :type :invoke :f :write :value 1 :{field} 10}}
+         {{:process 0 :type :ok :f :write :value 1 :{field} 20}}
+         {{:process 0 :type :invoke :f :write :value 2 :{field} 50}}
+         {{:process 0 :type :ok :f :write :value 2 :{field} 60}}
+         {{:process 1 :type :invoke :f :read :{field} {start}}}
+         {{:process 1 :type :ok :f :read :value 1 :{field} {end}}}"
+    )
+}
+
+#[test]
+fn timestamps_override_the_order_of_the_file() {
+    for field in ["time", "index"] {
+        let note = format!("sorted by `{field}`, because line 5 is out of order");
+        assert_check(joined(field, ["30", "40"]), "", 0, &note);
+        assert_check(joined(field, ["1", "2"]), "", 1, "no client had written 1");
+        assert_check(joined(field, ["70", "80"]), "", 1, "cannot all be true");
+    }
+    assert_check(joined("time", ["9.25", "10.5"]), "", 0, "sorted by `time`");
+}
+
+#[test]
+fn sorted_events_with_equal_times_count_as_concurrent() {
+    assert_check(joined("time", ["5", "10"]), "", 0, "linearizable");
+}
+
+#[test]
+fn timestamps_that_cannot_be_sorted_are_rejected() {
+    for (field, stamps, error) in [
+        ("time", ["40", "30"], "line 6: the `time` of process 1 goes backwards"),
+        ("time", ["30", "nil"], "line 6: the event has no `time`"),
+        ("time", ["30", ":later"], "line 6: `time` must be a number or a date"),
+        ("index", ["10", "20"], "line 5: two events have this `index`"),
+    ] {
+        assert_check(joined(field, stamps), "", 254, error);
+    }
+}

@@ -1,0 +1,106 @@
+//! Histories of transactions.
+
+use super::{assert_check, check, in_turn};
+
+const WRITE_SKEW: &str = include_str!("write-skew.edn");
+
+#[test]
+fn transactions_are_checked_against_the_given_model() {
+    insta::assert_snapshot!("write_skew", check(WRITE_SKEW, "--model list-append").1);
+    assert_check(WRITE_SKEW, "--consistency-models snapshot-isolation", 0, "Everything looks good");
+}
+
+#[test]
+fn without_invocations_transactions_are_concurrent() {
+    let history = |read| {
+        format!(
+            "[{{:process 0 :type :ok :value [[:w :x 1] [:r :y {read}]]}}
+              {{:process 1 :type :ok :value [[:w :y 2] [:r :x 1]]}}]"
+        )
+    };
+    assert_check(history("2"), "--consistency-models serializable", 1, "G1c");
+    assert_check(history("nil"), "", 0, "A serial order explains the 2 successful transactions");
+}
+
+#[test]
+fn transactions_need_no_process_and_may_have_any_name() {
+    let history = "{:type :invoke :f :write :value [[:append :x :a]]}
+        {:type :ok :f :write :value [[:append :x :a]]}
+        {:type :invoke :value [[:r :x]]}
+        {:type :ok :value [[:r :x LIST]]}";
+    assert_check(history.replace("LIST", "[:a]"), "", 0, "txn-list-append: 2 operations");
+    assert_check(history.replace("LIST", "[]"), "", 1, "read key :x = [], without the :a");
+}
+
+#[test]
+fn a_stale_read_of_a_register_violates_the_models_that_order_transactions() {
+    let history = in_turn(&[":txn [[:w 7 1]]", ":txn [[:w 7 2]]", ":txn [[:r 7 1]]"]);
+    for (model, status, words) in [
+        ("strict-serializable", 1, "T1 read key 7 = 1, which T2 overwrote with 2"),
+        ("strong-session-snapshot-isolation", 1, "G-single-item-process"),
+        ("serializable", 0, "satisfies serializable"),
+    ] {
+        assert_check(&history, &format!("--consistency-models {model}"), status, words);
+    }
+}
+
+#[test]
+fn a_history_without_a_serial_order_is_invalid_even_without_a_cycle() {
+    let writes = [":txn [[:w :x 1] [:w :y 1]]", ":txn [[:w :x 2] [:w :y 2]]"];
+    let history = in_turn(&writes) + &in_turn(&[":txn [[:r :x 1] [:r :y 2]]"]);
+    let flags = "--consistency-models serializable";
+    assert_check(&history, flags, 1, "T1, p0 at line 5: read key :x = 1, read key :y = 2");
+    assert_check(&history, &format!("{flags} --max-search-steps 1"), 2, "raise --max-search-steps");
+}
+
+#[test]
+fn reads_that_maelstrom_excuses_are_violations() {
+    for (transactions, words) in [
+        ([":txn [[:w 7 1]]", ":txn [[:r 7 9]]"], "1 unwritten value"),
+        ([":txn [[:append 7 1]]", ":txn [[:r 7 [1 9]]]"], "nobody had appended 9"),
+        ([":txn [[:r 7 nil] [:r 7 1]]", ":txn [[:w 7 1]]"], "inconsistent read (internal)"),
+        ([":txn [[:r 7 nil] [:r 7 [1]]]", ":txn [[:append 7 1]]"], "inconsistent read (internal)"),
+    ] {
+        assert_check(in_turn(&transactions), "--consistency-models read-atomic", 1, words);
+    }
+}
+
+#[test]
+fn a_check_with_nothing_to_judge_has_no_verdict() {
+    assert_check("0 :invoke :txn [[:w 7 1]]", "", 2, "no transaction succeeded");
+    let independent = in_turn(&[":txn [[:w 7 1]]", ":txn [[:w 8 1]]"]);
+    assert_check(
+        independent,
+        "--consistency-models read-committed",
+        2,
+        "no transaction depends on another",
+    );
+    assert_check(WRITE_SKEW, "--consistency-models sequential", 2, "not a model for transactions");
+    assert_check(WRITE_SKEW, "--consistency-models prefix", 2, "causality");
+}
+
+#[test]
+fn one_transaction_with_two_incompatible_reads_is_shown_once() {
+    let history =
+        in_turn(&[":txn [[:append 1 1] [:append 1 2]]", ":txn [[:r 1 [1 2]] [:r 1 [2 1]]]"]);
+    assert_check(history, "--explain-all", 1, "T1 read key 1 = [1, 2] and also read [2, 1]");
+}
+
+#[test]
+fn every_violation_can_be_explained() {
+    let aborted_read = |key| {
+        let write = format!(":txn [[:w {key} 1]]");
+        format!(
+            "0 :invoke {write}\n0 :fail {write}\n{}",
+            in_turn(&[&format!(":txn [[:r {key} 1]]")])
+        )
+    };
+    let history: String = (0..5).map(aborted_read).collect();
+    assert_check(
+        &history,
+        "",
+        1,
+        "5 aborted reads (G1a). Pass --explain-all for 2 more explanations",
+    );
+    assert_eq!(check(&history, "--explain-all").1.matches("but had failed").count(), 5);
+}
