@@ -5,7 +5,7 @@ use std::fmt::{self, Debug};
 use std::hash::Hash;
 use std::time::Duration;
 
-use world::checker::linearizability::{Access, Call};
+use world::checker::linearizability::{Call, CallKind};
 use world::names::NodeNames;
 use world::record::history::{self as record, Failure, Kind, Process};
 use world::record::judgement::{Objection, ObjectionKind};
@@ -13,7 +13,7 @@ use world::time::Time;
 
 use super::Workload;
 use super::bodies::{decode_request, decode_response};
-use super::linearizability::{Rejection, SearchResult, search};
+use super::linearizability::{FurthestOrder, SearchResult, search};
 
 /// Every operation of a run.
 pub struct History<W: Workload> {
@@ -118,7 +118,7 @@ impl<W: Workload> History<W> {
                 start: invoked.time.since(Time::ZERO),
                 is_final: invoked.is_final,
                 index,
-                call: Call::new(invoked.index, ended.map(|event| event.index), Access::Opaque),
+                call: Call::new(invoked.index, ended.map(|event| event.index), CallKind::Opaque),
             });
         }
         Ok(History { operations, max_search_steps })
@@ -176,7 +176,7 @@ impl<W: Workload> History<W> {
             match search(&calls, &initial, step, self.max_search_steps) {
                 SearchResult::Linearizable => {}
                 SearchResult::Unfinished => unfinished = Err(self.unfinished_search()),
-                SearchResult::Stuck(Rejection { evidence, state, rejected }) => {
+                SearchResult::Stuck(FurthestOrder { evidence, state, rejected }) => {
                     let cited = evidence.iter().chain([&rejected]).map(|index| operations[*index]);
                     return Err(
                         cited.fold(model_violation(evidence.len(), &state), Violation::with)

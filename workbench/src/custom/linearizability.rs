@@ -12,7 +12,7 @@ use std::cell::Cell;
 use std::fmt::{self, Debug, Write};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use world::checker::linearizability::{self, Call, Model, Outcome};
+use world::checker::linearizability::{self, Call, Decision, Specification};
 
 /// How many state-changing operations to report when the search gets stuck.
 const MAX_CHANGES: usize = 3;
@@ -23,12 +23,12 @@ const STEPS_TO_CONFIRM: u64 = 200;
 /// The result of [`search`].
 pub enum SearchResult<State> {
     Linearizable,
-    Stuck(Rejection<State>),
+    Stuck(FurthestOrder<State>),
     Unfinished,
 }
 
 /// One order that gets as far as any other. Operations are identified by their index in the list of calls.
-pub struct Rejection<State> {
+pub struct FurthestOrder<State> {
     /// The last few operations that changed the state, and the operations that force them into the order.
     pub evidence: Vec<usize>,
     /// The model's last state.
@@ -50,17 +50,17 @@ pub fn search<State: Clone + Hash + Debug>(
         linearizability::search(calls, &model, initial.clone(), max_steps)
     };
     let outcome = match run(None, max_steps) {
-        stuck @ Outcome::Stuck { .. } => {
+        stuck @ Decision::Stuck { .. } => {
             match run(Some(Cell::new(0)), max_steps.min(STEPS_TO_CONFIRM * calls.len() as u64)) {
-                Outcome::GivenUp => stuck,
+                Decision::GivenUp => stuck,
                 confirmed => confirmed,
             }
         }
         outcome => outcome,
     };
     match outcome {
-        Outcome::Linearizable(_) => SearchResult::Linearizable,
-        Outcome::Stuck { rejected, orders } => {
+        Decision::Linearizable(_) => SearchResult::Linearizable,
+        Decision::Stuck { rejected, orders } => {
             let model = UserModel { step: &step, serial_numbers: None };
             SearchResult::Stuck(model.explain(calls, initial, &orders[0], rejected))
         }
@@ -74,7 +74,7 @@ struct UserModel<'a, State> {
     serial_numbers: Option<Cell<u128>>,
 }
 
-impl<State: Clone + Hash + Debug> Model for UserModel<'_, State> {
+impl<State: Clone + Hash + Debug> Specification for UserModel<'_, State> {
     type State = State;
 
     fn apply(&self, state: &State, call: usize) -> Option<State> {
@@ -102,7 +102,7 @@ impl<State: Clone + Hash + Debug> UserModel<'_, State> {
         initial: &State,
         order: &[usize],
         rejected: usize,
-    ) -> Rejection<State> {
+    ) -> FurthestOrder<State> {
         // Each change is a position in `order`, with the state before it.
         let (mut state, mut changes) = (initial.clone(), vec![]);
         for (position, &call) in order.iter().enumerate() {
@@ -124,7 +124,7 @@ impl<State: Clone + Hash + Debug> UserModel<'_, State> {
         positions.sort_unstable();
         positions.dedup();
         let evidence = positions.into_iter().map(|position| order[position]).collect();
-        Rejection { evidence, state, rejected }
+        FurthestOrder { evidence, state, rejected }
     }
 
     /// The position of the first response in `order` that the model rejects if the operation at `omitted` is missing.

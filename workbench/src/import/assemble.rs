@@ -10,20 +10,20 @@ use world::time::Time;
 use world::workload::imported::{ImportedHistory, Notation};
 
 use super::edn::Value;
-use super::operation::Operation;
-use super::order::Moment;
+use super::operation::ClientOperation;
+use super::order::Occurrence;
 use super::terms::{Numbered, Terms};
 
-/// Records the `moments` in order. `numbered` has one entry for each of the `operations`.
+/// Records the `occurrences` in order. `numbered` has one entry for each of the `operations`.
 pub fn history(
-    operations: &[Operation],
+    operations: &[ClientOperation],
     mut numbered: Vec<Numbered>,
-    moments: &[Moment],
+    occurrences: &[Occurrence],
     terms: Terms,
 ) -> Result<ImportedHistory, String> {
     let (nodes, node_indices) = nodes(operations)?;
     let (mut history, mut open) = (History::new(), BTreeMap::new());
-    for (index, &Moment { operation, event, .. }) in (0..).zip(moments) {
+    for (index, &Occurrence { operation, event, .. }) in (0..).zip(occurrences) {
         let (time, Numbered { f, argument, result }) =
             (Time::from_nanos(index), &mut numbered[operation]);
         let Some(id) = open.remove(&operation) else {
@@ -40,7 +40,7 @@ pub fn history(
         };
         history.complete(id, time, outcome);
     }
-    let locations = || moments.iter().map(|moment| moment.event.location);
+    let locations = || occurrences.iter().map(|occurrence| occurrence.event.location);
     let (unit, numbers) = match locations().any(|location| location.shares_line) {
         true => ("event", locations().map(|location| location.number as usize).collect()),
         false => ("line", locations().map(|location| location.line as usize).collect()),
@@ -50,8 +50,8 @@ pub fn history(
 
 /// The names of the nodes, and the index of each operation's node. An operation without a `node` is named after its
 /// process: `p3` for process 3.
-fn nodes(operations: &[Operation]) -> Result<(NodeNames, Vec<usize>), String> {
-    let name = |operation: &Operation| {
+fn nodes(operations: &[ClientOperation]) -> Result<(NodeNames, Vec<usize>), String> {
+    let name = |operation: &ClientOperation| {
         let event = operation.invocation;
         match (event.node().or_else(|| operation.completion?.node()), &event.process) {
             (Some(node), _) => node.to_owned(),

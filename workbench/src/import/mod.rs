@@ -25,7 +25,7 @@ use world::workload::WorkloadKind::{self, LinKv};
 use world::workload::imported::ImportedHistory;
 
 use self::edn::{Parser, Value};
-use self::operation::Operation;
+use self::operation::ClientOperation;
 pub use self::source::STDIN;
 use self::terms::Terms;
 
@@ -79,7 +79,7 @@ fn parse(text: &str, settings: &Settings, initial_value: Option<&Value>) -> Resu
     notes.extend(events.unused_fields());
     let operations = operation::pair(&events.all, &mut notes)?;
     let workload = workload(&operations, settings.workload)?;
-    let moments = order::moments(&operations, &mut notes)?;
+    let occurrences = order::occurrences(&operations, &mut notes)?;
     let mut terms = Terms::new();
     let numbered = match workload {
         LinKv => registers::convert(&operations, settings.is_nil_strict, &mut terms)?,
@@ -89,21 +89,21 @@ fn parse(text: &str, settings: &Settings, initial_value: Option<&Value>) -> Resu
         initial_value.filter(|value| !value.is_nil()).map(|value| terms.number(value));
     let unchecked = match workload {
         LinKv => {
-            registers::lenient_reads(&operations, &numbered, &moments, initial_value.is_some())
+            registers::lenient_reads(&operations, &numbered, &occurrences, initial_value.is_some())
         }
         _ => None,
     };
-    let history = assemble::history(&operations, numbered, &moments, terms)?;
+    let history = assemble::history(&operations, numbered, &occurrences, terms)?;
     Ok(Import { workload, history, initial_value, notes, unchecked })
 }
 
 /// The checker that fits the operations. Fails if the user has `chosen` one that doesn't.
 fn workload(
-    operations: &[Operation],
+    operations: &[ClientOperation],
     chosen: Option<WorkloadKind>,
 ) -> Result<WorkloadKind, String> {
     let transaction = operations.iter().find(|operation| operation.is_transaction());
-    let is_register = |operation: &&Operation| {
+    let is_register = |operation: &&ClientOperation| {
         !operation.is_transaction()
             && operation.invocation.value.items().is_none_or(|items| !items.is_empty())
     };

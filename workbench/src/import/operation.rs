@@ -9,7 +9,7 @@ use super::edn::Value;
 use super::event::Event;
 
 /// An operation of a client.
-pub struct Operation<'a> {
+pub struct ClientOperation<'a> {
     /// The operation's process. Processes are numbered in the order of their first events.
     pub process: u64,
     /// In a history without invocations, this is the completion too.
@@ -44,7 +44,7 @@ impl Function {
     }
 }
 
-impl<'a> Operation<'a> {
+impl<'a> ClientOperation<'a> {
     /// The completion, if the operation succeeded. Other completions may have an error in place of their value.
     pub fn ok(&self) -> Option<&'a Event<'a>> {
         self.completion.filter(|completion| completion.kind == Kind::Ok)
@@ -63,7 +63,7 @@ impl<'a> Operation<'a> {
 
 fn is_transaction(event: &Event) -> bool {
     let is_step = |step: &Value| matches!(step.items(), Some([f, _] | [f, _, _]) if matches!(f.name(), Some("r" | "w" | "append")));
-    event.f.is_nil()
+    event.f.is_nil() && event.value.items().is_some()
         || event.f.name() == Some("txn")
         || event.value.items().is_some_and(|steps| !steps.is_empty() && steps.iter().all(is_step))
 }
@@ -72,7 +72,7 @@ fn is_transaction(event: &Event) -> bool {
 pub fn pair<'a>(
     events: &'a [Event<'a>],
     notes: &mut Vec<String>,
-) -> Result<Vec<Operation<'a>>, String> {
+) -> Result<Vec<ClientOperation<'a>>, String> {
     let events = of_clients(events, notes);
     if events.is_empty() {
         return Err("it has no operations of clients".into());
@@ -80,11 +80,14 @@ pub fn pair<'a>(
     if events.iter().all(|event| event.kind != Kind::Invoke) {
         notes.push("The history has no invocations, so all operations count as concurrent.".into());
         // Give each operation a new process, because all operations overlap, and a process runs only one at a time.
-        let alone =
-            |(process, event)| Operation { process, invocation: event, completion: Some(event) };
+        let alone = |(process, event)| ClientOperation {
+            process,
+            invocation: event,
+            completion: Some(event),
+        };
         return Ok((0..).zip(events).map(alone).collect());
     }
-    let mut operations: Vec<Operation> = vec![];
+    let mut operations: Vec<ClientOperation> = vec![];
     // Each process's number, and the index of its open operation.
     let mut processes: BTreeMap<&Value, (u64, Option<usize>)> = BTreeMap::new();
     for event in events {
@@ -94,13 +97,13 @@ pub fn pair<'a>(
         match (event.kind, open.take().map(|index| &mut operations[index])) {
             (Kind::Invoke, None) => {
                 *open = Some(operations.len());
-                operations.push(Operation {
+                operations.push(ClientOperation {
                     process: *process,
                     invocation: event,
                     completion: None,
                 });
             }
-            (Kind::Invoke, Some(Operation { invocation, .. })) => {
+            (Kind::Invoke, Some(ClientOperation { invocation, .. })) => {
                 return reject(format!(
                     "invokes an operation before its previous one ({}) has completed: give each concurrent client \
                      a different `process`",
@@ -108,7 +111,7 @@ pub fn pair<'a>(
                 ));
             }
             (_, None) => return reject("completes an operation that it hasn't invoked".into()),
-            (_, Some(Operation { invocation, completion, .. })) => {
+            (_, Some(ClientOperation { invocation, completion, .. })) => {
                 if let (Some(completed), Some(invoked)) = (event.f.name(), invocation.f.name())
                     && completed != invoked
                 {

@@ -8,8 +8,8 @@ use world::workload::imported::Notation;
 
 use super::edn::Value;
 use super::event::Event;
-use super::operation::{Function, Operation};
-use super::order::Moment;
+use super::operation::{ClientOperation, Function};
+use super::order::Occurrence;
 use super::terms::{Numbered, Terms};
 
 /// How a history says which register an operation accesses.
@@ -32,13 +32,13 @@ enum Operand<'a> {
 
 /// Converts each operation to `[key, argument]`. With `is_nil_strict`, a read of nil means that the register was empty.
 pub fn convert<'a>(
-    operations: &[Operation<'a>],
+    operations: &[ClientOperation<'a>],
     is_nil_strict: bool,
     terms: &mut Terms<'a>,
 ) -> Result<Vec<Numbered>, String> {
     let functions = operations.iter().map(function).collect::<Result<Vec<_>, _>>()?;
     let keys = Keys::of(operations, &functions)?;
-    let convert = |(operation, f): (&Operation<'a>, Function)| {
+    let convert = |(operation, f): (&ClientOperation<'a>, Function)| {
         let key = keys.key(operation, f)?.map_or(Notation::ONLY_REGISTER, |key| terms.number(key));
         let (argument, result) = match keys.operand(operation, f)? {
             Operand::Cas(from, to) => (json!([terms.json(from), terms.json(to)]), None),
@@ -53,13 +53,13 @@ pub fn convert<'a>(
 
 /// Sentences about the reads that only `--strict-nil` would check: reads of nil from a register that should have a value.
 pub fn lenient_reads(
-    operations: &[Operation],
+    operations: &[ClientOperation],
     numbered: &[Numbered],
-    moments: &[Moment],
+    occurrences: &[Occurrence],
     has_initial_value: bool,
 ) -> Option<String> {
     let (mut written_keys, mut reads) = (BTreeSet::new(), vec![]);
-    for &Moment { operation, is_completion, .. } in moments {
+    for &Occurrence { operation, is_completion, .. } in occurrences {
         let Numbered { f, argument, result } = &numbered[operation];
         let (Some(ok), key) = (operations[operation].ok(), argument[0].as_i64()) else { continue };
         if *f != "read" && is_completion {
@@ -75,7 +75,7 @@ pub fn lenient_reads(
     ))
 }
 
-fn function(operation: &Operation) -> Result<Function, String> {
+fn function(operation: &ClientOperation) -> Result<Function, String> {
     let event = operation.invocation;
     Function::of(event).ok_or_else(|| {
         event.rejection(format!(
@@ -105,7 +105,7 @@ fn unkeyed<'a>(value: &'a Value<'a>, f: Function) -> Option<Operand<'a>> {
 impl Keys {
     /// Infers the convention. A pair may be a key with its value, or the value of a single register, so the evidence
     /// has to come from the whole history.
-    fn of(operations: &[Operation], functions: &[Function]) -> Result<Keys, String> {
+    fn of(operations: &[ClientOperation], functions: &[Function]) -> Result<Keys, String> {
         let (mut has_field, mut has_pair, mut has_read_of_key) = (false, false, false);
         let (mut has_plain_value, mut has_cas_from_pair, mut field_differs) = (false, false, false);
         let mut without_key = None;
@@ -140,7 +140,7 @@ impl Keys {
     /// The key on which an operation's invocation and completion agree.
     fn key<'a>(
         self,
-        operation: &Operation<'a>,
+        operation: &ClientOperation<'a>,
         f: Function,
     ) -> Result<Option<&'a Value<'a>>, String> {
         if self == Keys::None {
@@ -167,7 +167,11 @@ impl Keys {
 
     /// What a read returned, or the argument of any other operation. As in Knossos, a write may learn its value only
     /// when it completes.
-    fn operand<'a>(self, operation: &Operation<'a>, f: Function) -> Result<Operand<'a>, String> {
+    fn operand<'a>(
+        self,
+        operation: &ClientOperation<'a>,
+        f: Function,
+    ) -> Result<Operand<'a>, String> {
         const NIL: Operand = Operand::One(&Value::Nil);
         let of = |event: &'a Event<'a>| match (self, &event.value) {
             (_, Value::Nil) => Ok(NIL),

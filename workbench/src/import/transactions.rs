@@ -8,7 +8,7 @@ use world::workload::WorkloadKind::{self, TxnListAppend, TxnRwRegister};
 
 use super::edn::Value;
 use super::event::Event;
-use super::operation::Operation;
+use super::operation::ClientOperation;
 use super::terms::{Numbered, Terms};
 
 /// One read or write of a transaction.
@@ -20,8 +20,9 @@ struct Step<'a> {
 }
 
 /// Infers whether the keys hold registers or lists: from the first write or, without writes, from the reads.
-pub fn workload(operations: &[Operation]) -> WorkloadKind {
-    let values = operations.iter().flat_map(Operation::descriptions).map(|event| &event.value);
+pub fn workload(operations: &[ClientOperation]) -> WorkloadKind {
+    let values =
+        operations.iter().flat_map(ClientOperation::descriptions).map(|event| &event.value);
     let mut has_read_list = false;
     for step in values.filter_map(Value::items).flatten().filter_map(Value::items) {
         match step.first().and_then(Value::name) {
@@ -35,7 +36,7 @@ pub fn workload(operations: &[Operation]) -> WorkloadKind {
 
 /// Converts each transaction to steps such as `["r", key, result]` and `["w", key, value]`.
 pub fn convert<'a>(
-    operations: &[Operation<'a>],
+    operations: &[ClientOperation<'a>],
     workload: WorkloadKind,
     terms: &mut Terms<'a>,
     notes: &mut Vec<String>,
@@ -85,8 +86,10 @@ pub fn convert<'a>(
             counted(altered.len(), "transaction")
         )
     }));
-    let with_key =
-        operations.iter().flat_map(Operation::descriptions).find(|event| event.key().is_some());
+    let with_key = operations
+        .iter()
+        .flat_map(ClientOperation::descriptions)
+        .find(|event| event.key().is_some());
     notes.extend(with_key.map(|event| {
         format!(
             "The field `key` ({}) is not used, because each step names its key.",

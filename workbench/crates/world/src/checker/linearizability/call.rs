@@ -11,13 +11,13 @@ pub struct Call {
     /// Whether a linearization may omit the operation.
     pub is_optional: bool,
     /// What the operation does.
-    pub access: Access,
+    pub kind: CallKind,
 }
 
 /// What an operation does to the state. A register's values are represented by small numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
-pub enum Access {
+pub enum CallKind {
     /// A read that returned this value.
     Read(usize),
     /// A write of this value.
@@ -35,39 +35,39 @@ pub enum Access {
 
 impl Call {
     /// An operation that may have taken effect. `end` is `None` if its outcome is unknown.
-    pub fn new(start: usize, end: Option<usize>, access: Access) -> Call {
-        Call { start, end: end.unwrap_or(usize::MAX), is_optional: end.is_none(), access }
+    pub fn new(start: usize, end: Option<usize>, kind: CallKind) -> Call {
+        Call { start, end: end.unwrap_or(usize::MAX), is_optional: end.is_none(), kind }
     }
 
     /// An operation that certainly had no effect. The search skips it.
-    pub fn without_effect(start: usize, access: Access) -> Call {
-        Call { start, end: start, is_optional: true, access }
+    pub fn without_effect(start: usize, kind: CallKind) -> Call {
+        Call { start, end: start, is_optional: true, kind }
     }
 
     /// Whether the operation can be part of a linearization.
     pub fn matters(&self) -> bool {
-        !self.is_optional || self.start < self.end && !matches!(self.access, Access::Read(_))
+        !self.is_optional || self.start < self.end && !matches!(self.kind, CallKind::Read(_))
     }
 }
 
-impl Access {
+impl CallKind {
     /// The value that the register must hold before the operation, if any.
     pub fn needs(self) -> Option<usize> {
         match self {
-            Access::Read(value) | Access::Cas { from: value, .. } => Some(value),
-            Access::Write(_) | Access::Opaque => None,
+            CallKind::Read(value) | CallKind::Cas { from: value, .. } => Some(value),
+            CallKind::Write(_) | CallKind::Opaque => None,
         }
     }
 
     /// The value that the operation writes, if any.
     pub fn writes(self) -> Option<usize> {
         match self {
-            Access::Write(value) | Access::Cas { to: value, .. } => Some(value),
-            Access::Read(_) | Access::Opaque => None,
+            CallKind::Write(value) | CallKind::Cas { to: value, .. } => Some(value),
+            CallKind::Read(_) | CallKind::Opaque => None,
         }
     }
 
     pub(super) fn is_write(self) -> bool {
-        matches!(self, Access::Write(_))
+        matches!(self, CallKind::Write(_))
     }
 }

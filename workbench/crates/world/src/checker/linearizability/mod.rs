@@ -22,13 +22,13 @@
 mod call;
 mod configuration;
 mod moves;
+mod order_tree;
 mod register;
 mod search;
 #[cfg(test)]
 mod tests;
 mod timeline;
-mod trail;
 
-pub use self::call::{Access, Call};
+pub use self::call::{Call, CallKind};
 pub use self::register::search_register;
-pub use self::search::{MAX_ORDERS, Model, Outcome, default_step_limit, search};
+pub use self::search::{Decision, MAX_ORDERS, Specification, default_step_limit, search};

@@ -15,7 +15,7 @@
 //!
 //! Backdating changes no other result, because a write doesn't depend on the value that it replaces.
 
-use super::call::{Access, Call};
+use super::call::{Call, CallKind};
 use super::configuration::Configuration;
 use super::timeline::Timeline;
 
@@ -47,10 +47,10 @@ impl<Accepts: Fn(usize) -> bool> Choices<'_, Accepts> {
     pub fn first(&self) -> Move {
         let (calls, ending) = (self.timeline.calls, self.ending());
         let is_ready_cas = |call: &usize| {
-            let Call { access, is_optional, .. } = calls[*call];
-            matches!(access, Access::Cas { .. }) && !is_optional && (self.accepts)(*call)
+            let Call { kind, is_optional, .. } = calls[*call];
+            matches!(kind, CallKind::Cas { .. }) && !is_optional && (self.accepts)(*call)
         };
-        let cas = calls[ending].access.is_write().then(|| {
+        let cas = calls[ending].kind.is_write().then(|| {
             let ready = self.timeline.running().iter().copied().filter(is_ready_cas);
             ready.filter(|call| self.is_waiting(*call)).min_by_key(|call| calls[*call].end)
         });
@@ -60,33 +60,32 @@ impl<Accepts: Fn(usize) -> bool> Choices<'_, Accepts> {
     /// The moves to try if the first leads nowhere. The most promising move comes last.
     pub fn alternatives(&self) -> Vec<Move> {
         let (calls, ending) = (self.timeline.calls, self.ending());
-        let needed = calls[ending].access.needs();
+        let needed = calls[ending].kind.needs();
         // The values that waiting operations need, each with whether the operation is a `cas`.
-        let accesses = self.waiting().map(|call| calls[call].access);
-        let mut demands: Vec<(usize, bool)> = accesses
-            .filter_map(|access| Some((access.needs()?, access.writes().is_some())))
-            .collect();
+        let kinds = self.waiting().map(|call| calls[call].kind);
+        let mut demands: Vec<(usize, bool)> =
+            kinds.filter_map(|kind| Some((kind.needs()?, kind.writes().is_some()))).collect();
         demands.sort_unstable();
         let is_demanded = |value, by_cas| demands.binary_search(&(value, by_cas)).is_ok();
 
         let mut moves = vec![];
         for call in self.waiting() {
-            let Call { access, is_optional, .. } = calls[call];
-            let is_useful = match access {
-                Access::Read(_) => false,
-                Access::Write(value) => {
+            let Call { kind, is_optional, .. } = calls[call];
+            let is_useful = match kind {
+                CallKind::Read(_) => false,
+                CallKind::Write(value) => {
                     call == ending || needed == Some(value) || is_demanded(value, true)
                 }
-                Access::Cas { to, .. } => {
+                CallKind::Cas { to, .. } => {
                     (self.accepts)(call)
                         && (!is_optional || is_demanded(to, true) || is_demanded(to, false))
                 }
-                Access::Opaque => true,
+                CallKind::Opaque => true,
             };
             moves.extend(is_useful.then_some(Move { call, is_backdated: false }));
-            let explains_ending = match (access, calls[ending].access) {
-                (Access::Write(written), Access::Read(read)) => written == read,
-                _ => access.is_write() && call == ending,
+            let explains_ending = match (kind, calls[ending].kind) {
+                (CallKind::Write(written), CallKind::Read(read)) => written == read,
+                _ => kind.is_write() && call == ending,
             };
             let started = self.configuration.before_last_write;
             if explains_ending && ending < started && self.is_available(call, started) {
@@ -96,12 +95,12 @@ impl<Accepts: Fn(usize) -> bool> Choices<'_, Accepts> {
 
         // Prefer operations that must take effect anyway, and then operations that help the ending operation directly.
         let rank = |&Move { call, is_backdated }: &Move| {
-            let Call { access, is_optional, .. } = calls[call];
-            let is_direct = call == ending || access.writes() == needed;
-            (is_optional, !is_direct, is_backdated, access)
+            let Call { kind, is_optional, .. } = calls[call];
+            let is_direct = call == ending || kind.writes() == needed;
+            (is_optional, !is_direct, is_backdated, kind)
         };
         // Of several identical operations, it is enough to try the one that ends first.
-        let is_opaque = |step: &Move| calls[step.call].access == Access::Opaque;
+        let is_opaque = |step: &Move| calls[step.call].kind == CallKind::Opaque;
         moves.sort_by_key(|step| {
             (rank(step), if is_opaque(step) { 0 } else { calls[step.call].end })
         });
@@ -121,9 +120,9 @@ impl<Accepts: Fn(usize) -> bool> Choices<'_, Accepts> {
             |call: &usize| !calls[*call].is_optional && calls[*call].end <= calls[obstacle].end;
         unstarted.into_iter().chain(self.waiting()).filter(is_urgent).take(MAX_EXAMINED).any(
             |call| {
-                let Some(value) = calls[call].access.needs() else { return false };
+                let Some(value) = calls[call].kind.needs() else { return false };
                 let is_source =
-                    |other: &Call| other.access.writes() == Some(value) && other.matters();
+                    |other: &Call| other.kind.writes() == Some(value) && other.matters();
                 let running = self.timeline.running();
                 let upcoming = calls[self.timeline.started()..].iter();
                 let mut upcoming =
@@ -158,7 +157,7 @@ impl<Accepts: Fn(usize) -> bool> Choices<'_, Accepts> {
             Call { is_optional: true, .. } => {
                 self.configuration.next_in_queue(call).is_some_and(|next| next < started)
             }
-            Call { access: Access::Read(_), .. } => {
+            Call { kind: CallKind::Read(_), .. } => {
                 call < started && reads.binary_search(&call).is_err()
             }
             _ => call < started && updates.binary_search(&call).is_err(),

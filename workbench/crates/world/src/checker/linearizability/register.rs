@@ -1,21 +1,21 @@
 //! The model of a register with read, write and compare-and-set.
 
-use super::call::{Access, Call};
-use super::search::{Model, Outcome, search};
+use super::call::{Call, CallKind};
+use super::search::{Decision, Specification, search};
 
 /// The state of a register that may hold any value.
 const WILDCARD: usize = usize::MAX;
 
 pub(super) struct Register<'a>(pub &'a [Call]);
 
-impl Model for Register<'_> {
+impl Specification for Register<'_> {
     type State = usize;
 
     fn apply(&self, held: &usize, call: usize) -> Option<usize> {
-        match self.0[call].access {
-            Access::Write(value) => Some(value),
+        match self.0[call].kind {
+            CallKind::Write(value) => Some(value),
             _ if *held == WILDCARD => Some(WILDCARD),
-            access => (access.needs() == Some(*held)).then(|| access.writes().unwrap_or(*held)),
+            kind => (kind.needs() == Some(*held)).then(|| kind.writes().unwrap_or(*held)),
         }
     }
 
@@ -30,7 +30,7 @@ impl Model for Register<'_> {
 
 /// Searches for a linearization of `calls` on a register that starts with the value `initial`. The calls must be sorted
 /// by `start`, and their values must be numbered without large gaps.
-pub fn search_register(calls: &[Call], initial: usize, max_steps: u64) -> Outcome<usize> {
+pub fn search_register(calls: &[Call], initial: usize, max_steps: u64) -> Decision<usize> {
     if !calls.iter().any(|call| call.is_optional && call.matters()) {
         return search(calls, &Register(calls), initial, max_steps);
     }
@@ -38,19 +38,19 @@ pub fn search_register(calls: &[Call], initial: usize, max_steps: u64) -> Outcom
     let last_needed = last_needed(calls);
     let mut calls = calls.to_vec();
     for call in calls.iter_mut().filter(|call| call.is_optional) {
-        call.end = call.end.min(call.access.writes().map_or(0, |value| last_needed[value]));
+        call.end = call.end.min(call.kind.writes().map_or(0, |value| last_needed[value]));
     }
     search(&calls, &Register(&calls), initial, max_steps)
 }
 
 /// For each value, the last response that may depend on the register holding that value, or 0 if there is none.
 fn last_needed(calls: &[Call]) -> Vec<usize> {
-    let values = calls.iter().filter_map(|call| call.access.needs().max(call.access.writes()));
+    let values = calls.iter().filter_map(|call| call.kind.needs().max(call.kind.writes()));
     let mut last_needed = vec![0; values.max().map_or(0, |largest| largest + 1)];
     let mut optional_cas = vec![];
     for call in calls.iter().filter(|call| call.matters()) {
-        match (call.access, call.access.needs()) {
-            (Access::Cas { from, to }, _) if call.is_optional => optional_cas.push((to, from)),
+        match (call.kind, call.kind.needs()) {
+            (CallKind::Cas { from, to }, _) if call.is_optional => optional_cas.push((to, from)),
             (_, Some(value)) => last_needed[value] = last_needed[value].max(call.end),
             (_, None) => {}
         }

@@ -6,11 +6,11 @@
 //! obstacle, no choice of earlier operations can. It first runs without counting how often each optional operation has
 //! been used. That allows even more, and avoids trying every combination of the writes that have timed out.
 
-use super::call::{Access, Call};
+use super::call::{Call, CallKind};
 use super::configuration::{Configuration, DeadEnds};
 use super::moves::{Choices, Move};
+use super::order_tree::{OrderTree, Tip};
 use super::timeline::Timeline;
-use super::trail::{Tip, Trail};
 
 /// How many orders a stuck search reports. Knossos, Jepsen's linearizability checker, has the same limit.
 pub const MAX_ORDERS: usize = 10;
@@ -22,7 +22,7 @@ const PATIENCE: u64 = 1_000;
 const CALLS_PER_STEP: usize = 16;
 
 /// The sequential specification of an object.
-pub trait Model {
+pub trait Specification {
     /// The object's state.
     type State: Clone;
 
@@ -32,7 +32,7 @@ pub trait Model {
     /// Identifies a state. States with the same fingerprint must behave alike.
     fn fingerprint(&self, state: &Self::State) -> u128;
 
-    /// A state that accepts every operation, and that only an [`Access::Write`] changes, if the model has one.
+    /// A state that accepts every operation, and that only a [`CallKind::Write`] changes, if the model has one.
     fn wildcard(&self) -> Option<Self::State> {
         None
     }
@@ -41,7 +41,7 @@ pub trait Model {
 /// The result of a search. Operations are identified by their index in the list of calls.
 #[derive(Debug)]
 #[non_exhaustive]
-pub enum Outcome<State> {
+pub enum Decision<State> {
     /// A linearization exists, and ends in this state.
     Linearizable(State),
     /// No linearization exists.
@@ -61,21 +61,21 @@ pub fn default_step_limit(operations: usize) -> u64 {
 }
 
 /// Searches for a linearization of `calls`, which must be sorted by `start`.
-pub fn search<M: Model>(
+pub fn search<M: Specification>(
     calls: &[Call],
     model: &M,
     initial: M::State,
     max_steps: u64,
-) -> Outcome<M::State> {
+) -> Decision<M::State> {
     let mut search = Search::new(calls, model, initial);
     let mut exploration = search.explore(0, search.initial.clone(), None, Optional::Once);
     let mut patience = PATIENCE;
     loop {
         let furthest = exploration.furthest;
         match search.resume(&mut exploration, max_steps.min(search.steps + patience)) {
-            Progress::Reached(state) => return Outcome::Linearizable(state),
+            Progress::Reached(state) => return Decision::Linearizable(state),
             Progress::Exhausted => break,
-            Progress::Paused if search.steps >= max_steps => return Outcome::GivenUp,
+            Progress::Paused if search.steps >= max_steps => return Decision::GivenUp,
             Progress::Paused if exploration.furthest > furthest => patience = PATIENCE,
             Progress::Paused => {
                 let is_proof = |optional| {
@@ -92,9 +92,9 @@ pub fn search<M: Model>(
             }
         }
     }
-    let orders = exploration.furthest_orders.iter().map(|tip| search.trail.order(*tip, calls));
+    let orders = exploration.furthest_orders.iter().map(|tip| search.order_tree.order(*tip, calls));
     let rejected = search.timeline.ending_at(exploration.furthest);
-    Outcome::Stuck { rejected, orders: orders.collect() }
+    Decision::Stuck { rejected, orders: orders.collect() }
 }
 
 /// How often an exploration may apply an optional operation.
@@ -105,11 +105,11 @@ pub(super) enum Optional {
 }
 
 /// What all explorations of one history share.
-pub(super) struct Search<'a, M: Model> {
+pub(super) struct Search<'a, M: Specification> {
     model: &'a M,
     initial: M::State,
     timeline: Timeline<'a>,
-    trail: Trail,
+    order_tree: OrderTree,
     steps: u64,
 }
 
@@ -148,9 +148,15 @@ enum Progress<State> {
     Paused,
 }
 
-impl<'a, M: Model> Search<'a, M> {
+impl<'a, M: Specification> Search<'a, M> {
     pub(super) fn new(calls: &'a [Call], model: &'a M, initial: M::State) -> Search<'a, M> {
-        Search { model, initial, timeline: Timeline::new(calls), trail: Trail::default(), steps: 0 }
+        Search {
+            model,
+            initial,
+            timeline: Timeline::new(calls),
+            order_tree: OrderTree::default(),
+            steps: 0,
+        }
     }
 
     /// Whether no order gets past `obstacle`, whatever happened before the last 2, 4, 8, … ends. Returns false if that
@@ -256,10 +262,10 @@ impl<'a, M: Model> Search<'a, M> {
         from: &Branch<M::State>,
         optional: Optional,
     ) -> Option<Branch<M::State>> {
-        let Call { access, is_optional, .. } = self.timeline.calls[step.call];
+        let Call { kind, is_optional, .. } = self.timeline.calls[step.call];
         let state = match step.is_backdated {
             true => from.state.clone(),
-            false if from.is_preparation && access.is_write() => return None,
+            false if from.is_preparation && kind.is_write() => return None,
             false => self.model.apply(&from.state, step.call)?,
         };
         let mut next = Branch::new(from.configuration.clone(), state, from.order);
@@ -276,14 +282,14 @@ impl<'a, M: Model> Search<'a, M> {
         } else {
             insert(&mut configuration.updates, applied);
         }
-        self.trail.extend(&mut next.order, applied, step.is_backdated);
-        match access {
-            Access::Write(value) if step.is_backdated => self.backdate_reads(value, &mut next),
-            Access::Write(_) => configuration.before_last_write = self.timeline.started(),
+        self.order_tree.extend(&mut next.order, applied, step.is_backdated);
+        match kind {
+            CallKind::Write(value) if step.is_backdated => self.backdate_reads(value, &mut next),
+            CallKind::Write(_) => configuration.before_last_write = self.timeline.started(),
             _ => {}
         }
         self.advance(&mut next);
-        next.is_preparation = (is_optional || access.is_write())
+        next.is_preparation = (is_optional || kind.is_write())
             && next.configuration.position == from.configuration.position
             && next.configuration.reads.len() == from.configuration.reads.len();
         Some(next)
@@ -292,10 +298,10 @@ impl<'a, M: Model> Search<'a, M> {
     fn backdate_reads(&mut self, value: usize, branch: &mut Branch<M::State>) {
         let count = self.timeline.rank(branch.configuration.before_last_write);
         for &call in &self.timeline.running()[..count] {
-            if self.timeline.calls[call].access == Access::Read(value)
+            if self.timeline.calls[call].kind == CallKind::Read(value)
                 && insert(&mut branch.configuration.reads, call)
             {
-                self.trail.extend(&mut branch.order, call, true);
+                self.order_tree.extend(&mut branch.order, call, true);
             }
         }
     }
@@ -311,11 +317,11 @@ impl<'a, M: Model> Search<'a, M> {
             timeline.seek(configuration.position);
             for &call in &timeline.running()[timeline.rank(examined)..] {
                 work += 1;
-                if matches!(calls[call].access, Access::Read(_))
+                if matches!(calls[call].kind, CallKind::Read(_))
                     && self.model.apply(state, call).is_some()
                     && insert(&mut configuration.reads, call)
                 {
-                    self.trail.extend(order, call, false);
+                    self.order_tree.extend(order, call, false);
                 }
             }
             examined = timeline.started();

@@ -6,7 +6,7 @@ use rand::rngs::StdRng;
 use super::register::Register;
 use super::search::{Optional, Search};
 use super::timeline::Timeline;
-use super::{Access, Call, Model, Outcome, default_step_limit, search, search_register};
+use super::{Call, CallKind, Decision, Specification, default_step_limit, search, search_register};
 use crate::random;
 
 /// How a random history is generated.
@@ -27,23 +27,23 @@ fn history(shape: &Shape, rng: &mut StdRng) -> Vec<Call> {
         let [from, to] = [(); 2].map(|()| rng.random_range(0..shape.values));
         *client = match *client {
             None => {
-                let accesses = [Access::Read(to), Access::Write(to), Access::Cas { from, to }];
-                calls.push(Call::new(time, None, accesses[rng.random_range(0..3)]));
+                let kinds = [CallKind::Read(to), CallKind::Write(to), CallKind::Cas { from, to }];
+                calls.push(Call::new(time, None, kinds[rng.random_range(0..3)]));
                 Some((calls.len() - 1, false))
             }
             Some(_) if rng.random_bool(shape.unknown_outcomes / 2.0) => None,
             Some((index, false)) => {
-                let access = &mut calls[index].access;
+                let kind = &mut calls[index].kind;
                 if !rng.random_bool(shape.wrong_results)
-                    && let Access::Read(value) | Access::Cas { from: value, .. } = access
+                    && let CallKind::Read(value) | CallKind::Cas { from: value, .. } = kind
                 {
                     *value = held;
                 }
-                held = access.writes().unwrap_or(held);
+                held = kind.writes().unwrap_or(held);
                 Some((index, true))
             }
             Some((index, true)) => {
-                calls[index] = Call::new(calls[index].start, Some(time), calls[index].access);
+                calls[index] = Call::new(calls[index].start, Some(time), calls[index].kind);
                 None
             }
         };
@@ -70,10 +70,10 @@ fn brute_force(calls: &[Call], left: &mut Vec<usize>, held: usize) -> usize {
     let mut furthest = deadline;
     for position in 0..left.len() {
         let call = calls[left[position]];
-        let is_possible = call.access.needs().is_none_or(|value| value == held);
+        let is_possible = call.kind.needs().is_none_or(|value| value == held);
         if furthest < usize::MAX && call.start < deadline && is_possible {
             let index = left.remove(position);
-            furthest = furthest.max(brute_force(calls, left, call.access.writes().unwrap_or(held)));
+            furthest = furthest.max(brute_force(calls, left, call.kind.writes().unwrap_or(held)));
             left.insert(position, index);
         }
     }
@@ -94,7 +94,7 @@ fn assert_valid_until(end: usize, order: &[usize], calls: &[Call]) {
 /// A register about which the search knows nothing, like a user's model.
 struct Opaque<'a>(Register<'a>);
 
-impl Model for Opaque<'_> {
+impl Specification for Opaque<'_> {
     type State = usize;
 
     fn apply(&self, held: &usize, call: usize) -> Option<usize> {
@@ -109,16 +109,16 @@ impl Model for Opaque<'_> {
 /// The response at which each kind of search gets stuck, or `usize::MAX` if it finds a linearization.
 fn obstacles(calls: &[Call]) -> [usize; 2] {
     let opaque: Vec<Call> =
-        calls.iter().map(|call| Call { access: Access::Opaque, ..*call }).collect();
+        calls.iter().map(|call| Call { kind: CallKind::Opaque, ..*call }).collect();
     let opaque = search(&opaque, &Opaque(Register(calls)), 0, u64::MAX);
     [search_register(calls, 0, u64::MAX), opaque].map(|outcome| match outcome {
-        Outcome::Stuck { rejected, orders } => {
+        Decision::Stuck { rejected, orders } => {
             assert!(!orders.is_empty());
             orders.iter().for_each(|order| assert_valid_until(calls[rejected].end, order, calls));
             calls[rejected].end
         }
-        Outcome::Linearizable(_) => usize::MAX,
-        Outcome::GivenUp => panic!("the search has no limit"),
+        Decision::Linearizable(_) => usize::MAX,
+        Decision::GivenUp => panic!("the search has no limit"),
     })
 }
 
@@ -167,11 +167,11 @@ fn no_response_of_a_valid_history_is_impassable() {
 #[test]
 fn a_stale_read_after_many_concurrent_writes_is_found() {
     for writes in [16, 64] {
-        let write = |value| Call::new(value, Some(writes + value), Access::Write(value));
+        let write = |value| Call::new(value, Some(writes + value), CallKind::Write(value));
         let mut calls: Vec<Call> = (1..=writes).map(write).collect();
-        calls.push(Call::new(3 * writes, Some(4 * writes), Access::Read(0)));
+        calls.push(Call::new(3 * writes, Some(4 * writes), CallKind::Read(0)));
         let outcome = search_register(&calls, 0, default_step_limit(calls.len()));
-        assert!(matches!(outcome, Outcome::Stuck { rejected, .. } if rejected == writes));
+        assert!(matches!(outcome, Decision::Stuck { rejected, .. } if rejected == writes));
     }
 }
 
@@ -182,7 +182,7 @@ fn a_long_history_needs_few_steps_per_operation_even_if_its_last_read_is_wrong()
         Shape { operations, clients: 10, values, unknown_outcomes: 0.01, wrong_results: 0.0 };
     let mut calls = history(&shape, &mut random::generator(1, "test"));
     let max_steps = 20 * operations as u64;
-    assert!(matches!(search_register(&calls, 0, max_steps), Outcome::Linearizable(_)));
-    calls.push(Call::new(3 * operations, Some(4 * operations), Access::Read(values)));
-    assert!(matches!(search_register(&calls, 0, max_steps), Outcome::Stuck { .. }));
+    assert!(matches!(search_register(&calls, 0, max_steps), Decision::Linearizable(_)));
+    calls.push(Call::new(3 * operations, Some(4 * operations), CallKind::Read(values)));
+    assert!(matches!(search_register(&calls, 0, max_steps), Decision::Stuck { .. }));
 }

@@ -3,7 +3,7 @@
 use foldhash::fast::FixedState;
 use indexmap::IndexMap;
 
-use super::call::{Access, Call};
+use super::call::{Call, CallKind};
 
 /// The operations of a history, and a position in it. Operations are identified by their index in `calls`.
 pub struct Timeline<'a> {
@@ -29,8 +29,8 @@ impl<'a> Timeline<'a> {
         for (index, call) in calls.iter().enumerate() {
             if is_listed[index]
                 && call.is_optional
-                && call.access != Access::Opaque
-                && let Some(previous) = last_of_queue.insert((call.access, call.end), index)
+                && call.kind != CallKind::Opaque
+                && let Some(previous) = last_of_queue.insert((call.kind, call.end), index)
             {
                 successors[previous] = Some(index);
                 is_listed[index] = false;

@@ -96,11 +96,11 @@ fn without_successes(history: &History) -> Conclusion {
 /// no operation had tried to write.
 fn initial_value_hint(key: &NumberedKey, failing: usize, notation: &Notation) -> Option<String> {
     let failing = key.calls[failing];
-    let found = failing.access.needs()?;
+    let found = failing.kind.needs()?;
     let mut earlier = key.calls.iter().take_while(|call| call.start < failing.end);
     let is_ruled_out = earlier.any(|call| {
         let has_completed = !call.is_optional && call.end < failing.start;
-        call.access.writes().is_some_and(|written| written == found || has_completed)
+        call.kind.writes().is_some_and(|written| written == found || has_completed)
     });
     let value = notation.term(key.values[found].filter(|_| !is_ruled_out)?);
     (value == notation.value(key.values[found]?)).then(|| {

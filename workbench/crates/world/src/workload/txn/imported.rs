@@ -5,11 +5,12 @@
 
 use std::collections::BTreeSet;
 
-use super::check::analysis::{Analysis, analyse_strictly};
+use super::check::analysis::Analysis;
 use super::check::anomaly::{Anomaly, CycleKind};
 use super::check::evidence::Evidence;
 use super::check::judgement::order;
 use super::check::search::{MAX_STEPS, OrderOutcome, search_within};
+use super::check::strict::analyse_strictly;
 use super::explain::describe::Explainer;
 use super::model::Model;
 use super::objects::Objects;

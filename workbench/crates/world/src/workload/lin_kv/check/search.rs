@@ -7,7 +7,7 @@ use foldhash::fast::FixedState;
 use indexmap::IndexMap;
 
 use super::key_history::{KeyAction, KeyOperation};
-use crate::checker::linearizability::{Access, Call, MAX_ORDERS, Outcome, search_register};
+use crate::checker::linearizability::{Call, CallKind, Decision, MAX_ORDERS, search_register};
 use crate::compact::{CollectCompact, SortCompact};
 use crate::json::value::JsonValue;
 use crate::record::history::Kind;
@@ -78,17 +78,17 @@ impl<'a> NumberedKey<'a> {
         };
         let initial = initial.map_or(EMPTY, &mut number);
         let call = |operation: &'a KeyOperation<'a>| {
-            let access = match &operation.action {
-                KeyAction::Read(Some(value)) => Access::Read(number(value)),
-                KeyAction::Read(None) | KeyAction::ReadNothing => Access::Read(EMPTY),
-                KeyAction::Write(value) => Access::Write(number(value)),
-                KeyAction::Cas { from, to } => Access::Cas { from: number(from), to: number(to) },
+            let kind = match &operation.action {
+                KeyAction::Read(Some(value)) => CallKind::Read(number(value)),
+                KeyAction::Read(None) | KeyAction::ReadNothing => CallKind::Read(EMPTY),
+                KeyAction::Write(value) => CallKind::Write(number(value)),
+                KeyAction::Cas { from, to } => CallKind::Cas { from: number(from), to: number(to) },
             };
             let start = operation.invocation.index;
             match (operation.ending(), &operation.action) {
-                (Kind::Fail, _) | (_, KeyAction::Read(None)) => Call::without_effect(start, access),
-                (Kind::Ok, _) => Call::new(start, Some(operation.end()), access),
-                (Kind::Info | Kind::Invoke, _) => Call::new(start, None, access),
+                (Kind::Fail, _) | (_, KeyAction::Read(None)) => Call::without_effect(start, kind),
+                (Kind::Ok, _) => Call::new(start, Some(operation.end()), kind),
+                (Kind::Info | Kind::Invoke, _) => Call::new(start, None, kind),
             }
         };
         let calls = operations.iter().map(call).collect();
@@ -98,9 +98,9 @@ impl<'a> NumberedKey<'a> {
     /// Searches for a linearization, for at most `max_steps` steps.
     pub fn search(&self, max_steps: u64) -> SearchOutcome<'a> {
         match search_register(&self.calls, self.initial, max_steps) {
-            Outcome::Linearizable(held) => SearchOutcome::Linearizable(self.values[held]),
-            Outcome::GivenUp => SearchOutcome::GivenUp,
-            Outcome::Stuck { rejected, orders } => {
+            Decision::Linearizable(held) => SearchOutcome::Linearizable(self.values[held]),
+            Decision::GivenUp => SearchOutcome::GivenUp,
+            Decision::Stuck { rejected, orders } => {
                 let end = self.calls[rejected].end;
                 let orders = orders.into_iter().map(|order| self.order(order, end)).collect();
                 SearchOutcome::Stuck(Stuck { operation: rejected, orders: self.extended(orders) })
@@ -119,7 +119,7 @@ impl<'a> NumberedKey<'a> {
         for index in &operations {
             pending.remove(index);
         }
-        let written = operations.iter().rev().find_map(|index| self.calls[*index].access.writes());
+        let written = operations.iter().rev().find_map(|index| self.calls[*index].kind.writes());
         Order { operations, held: self.values[written.unwrap_or(self.initial)], pending }
     }
 
@@ -144,11 +144,11 @@ impl<'a> NumberedKey<'a> {
 
     /// `order`, followed by `write` and by the pending reads of its value. `None` if `write` can't come next.
     fn followed_by(&self, order: &Order<'a>, write: usize) -> Option<Order<'a>> {
-        let access = self.calls[write].access;
-        let is_possible = access.needs().is_none_or(|value| self.values[value] == order.held);
-        let written = access.writes().filter(|_| is_possible)?;
+        let kind = self.calls[write].kind;
+        let is_possible = kind.needs().is_none_or(|value| self.values[value] == order.held);
+        let written = kind.writes().filter(|_| is_possible)?;
         let reads = order.pending.iter().copied();
-        let reads = reads.filter(|index| self.calls[*index].access == Access::Read(written));
+        let reads = reads.filter(|index| self.calls[*index].kind == CallKind::Read(written));
         let mut longer = Order { held: self.values[written], ..order.clone() };
         for index in [write].into_iter().chain(reads) {
             longer.pending.remove(&index);

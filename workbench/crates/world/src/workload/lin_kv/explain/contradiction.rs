@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::checker::linearizability::{Access, Call, Outcome, search_register};
+use crate::checker::linearizability::{Call, CallKind, Decision, search_register};
 use crate::workload::lin_kv::check::search::{NumberedKey, Stuck};
 
 /// A search in `is_contradiction` gets this many steps, plus a few for each operation. If it needs more, we assume that
@@ -97,15 +97,15 @@ impl Reducer<'_> {
         // Of the writes that completed before the first answer, only the last one of each value can matter.
         let mut old_writes: BTreeMap<usize, Call> = BTreeMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            let Some(value) = call.access.writes().filter(|value| is_useful[*value]) else {
+            let Some(value) = call.kind.writes().filter(|value| is_useful[*value]) else {
                 continue;
             };
             if !call.matters() || answers.binary_search(&index).is_ok() {
                 continue;
             }
-            let write = Call::new(call.start, Some(call.end), Access::Write(value));
+            let write = Call::new(call.start, Some(call.end), CallKind::Write(value));
             if self.is_unfinished(call) {
-                relaxed.push(Call::new(call.start, None, call.access));
+                relaxed.push(Call::new(call.start, None, call.kind));
             } else if call.end > first {
                 relaxed.push(write);
             } else if old_writes.get(&value).is_none_or(|other| other.end < call.end) {
@@ -116,7 +116,7 @@ impl Reducer<'_> {
         relaxed.sort_by_key(|call| call.start);
         self.work_left = self.work_left.saturating_sub(relaxed.len() + self.calls.len() / 16);
         let max_steps = MAX_STEPS + 20 * relaxed.len() as u64;
-        matches!(search_register(&relaxed, self.key.initial, max_steps), Outcome::Stuck { .. })
+        matches!(search_register(&relaxed, self.key.initial, max_steps), Decision::Stuck { .. })
     }
 
     /// Whether `call` is treated as unfinished if it isn't one of the answers.
@@ -128,13 +128,13 @@ impl Reducer<'_> {
     /// value 3 useful. If there is also an unfinished `cas` from 2 to 3, then 2 is useful too.
     fn useful_values(&self, answers: &[usize]) -> Vec<bool> {
         let mut is_useful = vec![false; self.key.values.len()];
-        for value in answers.iter().filter_map(|index| self.calls[*index].access.needs()) {
+        for value in answers.iter().filter_map(|index| self.calls[*index].kind.needs()) {
             is_useful[value] = true;
         }
         let mut has_changed = true;
         while std::mem::take(&mut has_changed) {
             for call in self.calls.iter().rev().filter(|call| self.is_unfinished(call)) {
-                if let Access::Cas { from, to } = call.access
+                if let CallKind::Cas { from, to } = call.kind
                     && call.matters()
                     && is_useful[to]
                 {

@@ -167,12 +167,12 @@ impl<'a> Observed<'a> {
     fn new(key: &NumberedKey<'a>, answers: &[usize]) -> Observed<'a> {
         let calls = || answers.iter().map(|index| key.calls[*index]);
         let last = calls().map(|call| call.end).max().unwrap_or_default();
-        let values: Vec<usize> = calls().filter_map(|call| call.access.needs()).collect();
+        let values: Vec<usize> = calls().filter_map(|call| call.kind.needs()).collect();
         let mut writes: BTreeMap<_, _> =
             values.iter().map(|value| (*value, vec![])).collect_compact();
         for (index, call) in key.calls.iter().enumerate().take_while(|(_, call)| call.start < last)
         {
-            if let Some(writes) = call.access.writes().and_then(|value| writes.get_mut(&value)) {
+            if let Some(writes) = call.kind.writes().and_then(|value| writes.get_mut(&value)) {
                 writes.push(index);
             }
         }

@@ -6,11 +6,9 @@ use super::anomaly::{Anomaly, CycleKind, TransactionOrder};
 use super::cycles::CycleName;
 use super::evidence::{Contradiction, Dependency, Evidence, Findings, Rules};
 use super::graph::{Relation, Version};
-use super::judgement::order;
 use super::transaction::{Access, StepId, Transactions};
-use super::{cycles, graph, inferred, lists, reads, registers};
+use super::{cycles, graph, lists, registers};
 use crate::record::history::History;
-use crate::workload::txn::model::Model;
 use crate::workload::txn::objects::Objects;
 
 /// All anomalies in a history, whether or not the chosen consistency models forbid them.
@@ -28,34 +26,8 @@ pub fn analyse(history: &History, objects: Objects, order: Option<TransactionOrd
     analyse_with(Rules::Maelstrom, history, objects, order).0
 }
 
-/// Finds the anomalies that are relevant to `models`, including those that Maelstrom would miss.
-pub fn analyse_strictly(history: &History, objects: Objects, models: &[Model]) -> Analysis {
-    let (mut analysis, mut versions) = analyse_with(Rules::Strict, history, objects, order(models));
-    let Analysis { transactions, anomalies, contradiction } = &mut analysis;
-    let unwritten = reads::unwritten(transactions);
-    if !unwritten.is_empty() {
-        anomalies.insert(Anomaly::UnwrittenValue, unwritten);
-    }
-    // If no anomaly has settled the verdict, look again with more of the version order. That order follows only from
-    // models that also order a read before later writes.
-    let is_forbidden =
-        |anomaly: &Anomaly| models.iter().any(|model| anomaly.is_forbidden_by(*model));
-    let mut ordering = models.to_vec();
-    ordering.retain(|model| model.implies(Model::StrongSessionSnapshotIsolation));
-    if objects == Objects::Registers
-        && contradiction.is_none()
-        && !anomalies.keys().any(is_forbidden)
-        && let order @ Some(assumed) = order(&ordering)
-    {
-        inferred::add_overwriters(transactions, &mut versions, assumed);
-        Dependencies { transactions, versions: &versions, objects, order, assumed: order }
-            .check(anomalies);
-    }
-    analysis
-}
-
-/// Also returns the versions of the keys.
-fn analyse_with(
+/// Like [`analyse`], with a choice of rules. Also returns the versions of the keys.
+pub fn analyse_with(
     rules: Rules,
     history: &History,
     objects: Objects,
@@ -81,18 +53,19 @@ fn analyse_with(
     (Analysis { transactions, anomalies, contradiction }, versions)
 }
 
-struct Dependencies<'a> {
-    transactions: &'a Transactions,
-    versions: &'a [Version],
-    objects: Objects,
-    order: Option<TransactionOrder>,
+/// Everything that determines the dependency graph.
+pub struct Dependencies<'a> {
+    pub transactions: &'a Transactions,
+    pub versions: &'a [Version],
+    pub objects: Objects,
+    pub order: Option<TransactionOrder>,
     /// The order from which `versions` were inferred, if any. Every cycle then depends on that order.
-    assumed: Option<TransactionOrder>,
+    pub assumed: Option<TransactionOrder>,
 }
 
 impl Dependencies<'_> {
     /// Adds the graph's cycles to `anomalies`. Also adds an anomaly if the graph is empty, or if the search gave up.
-    fn check(&self, anomalies: &mut BTreeMap<Anomaly, Vec<Evidence>>) {
+    pub fn check(&self, anomalies: &mut BTreeMap<Anomaly, Vec<Evidence>>) {
         let graph = graph::build(self.transactions, self.versions, self.objects, self.order);
         let is_ordered = self.order == Some(TransactionOrder::Realtime)
             && self.transactions.ok().next().is_some();

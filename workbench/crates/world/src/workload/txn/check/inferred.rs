@@ -12,7 +12,7 @@ use super::graph::Version;
 use super::transaction::{KeyId, StepId, Transactions, ValueId};
 
 /// A step that wrote or read a version of a key.
-struct Sighting {
+struct VersionUse {
     step: StepId,
     version: ValueId,
     is_write: bool,
@@ -24,15 +24,15 @@ pub fn add_overwriters(
     versions: &mut [Version],
     order: TransactionOrder,
 ) {
-    // The sightings that `order` can compare: those of one key and, for process order, of one process.
-    let mut groups: BTreeMap<(KeyId, Option<u64>), Vec<Sighting>> = BTreeMap::new();
+    // The uses that `order` can compare: those of one key and, for process order, of one process.
+    let mut groups: BTreeMap<(KeyId, Option<u64>), Vec<VersionUse>> = BTreeMap::new();
     for (version, Version { writers, readers, .. }) in versions.iter().enumerate() {
         let key = transactions.known.values[version].key;
         for (steps, is_write) in [(writers, true), (readers, false)] {
             for &step in steps {
                 let process = transactions.all[step.transaction].process;
                 let process = (order == TransactionOrder::Process).then_some(process);
-                groups.entry((key, process)).or_default().push(Sighting {
+                groups.entry((key, process)).or_default().push(VersionUse {
                     step,
                     version,
                     is_write,
@@ -40,8 +40,8 @@ pub fn add_overwriters(
             }
         }
     }
-    for sightings in groups.values() {
-        link(transactions, sightings, versions);
+    for uses in groups.values() {
+        link(transactions, uses, versions);
     }
     for Version { overwriters, .. } in versions {
         overwriters.sort_unstable();
@@ -49,12 +49,12 @@ pub fn add_overwriters(
     }
 }
 
-/// Replays the starts and ends of the transactions in `sightings`.
-fn link(transactions: &Transactions, sightings: &[Sighting], versions: &mut [Version]) {
+/// Replays the starts and ends of the transactions in `uses`.
+fn link(transactions: &Transactions, uses: &[VersionUse], versions: &mut [Version]) {
     let mut events = vec![];
-    for (index, sighting) in sightings.iter().enumerate() {
-        let transaction = &transactions.all[sighting.step.transaction];
-        events.extend(sighting.is_write.then_some((transaction.invoked, index)));
+    for (index, version_use) in uses.iter().enumerate() {
+        let transaction = &transactions.all[version_use.step.transaction];
+        events.extend(version_use.is_write.then_some((transaction.invoked, index)));
         events.extend(transaction.completed.map(|completed| (completed, index)));
     }
     events.sort_unstable();
@@ -62,7 +62,7 @@ fn link(transactions: &Transactions, sightings: &[Sighting], versions: &mut [Ver
     // once one of its overwriters has ended, because later writes are linked to it through that overwriter.
     let mut latest: BTreeMap<ValueId, usize> = BTreeMap::new();
     for (event, index) in events {
-        let Sighting { step, version, is_write } = sightings[index];
+        let VersionUse { step, version, is_write } = uses[index];
         let invoked = transactions.all[step.transaction].invoked;
         if event == invoked {
             for &earlier in latest.keys().filter(|earlier| **earlier != version) {

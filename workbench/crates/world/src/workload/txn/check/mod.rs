@@ -40,6 +40,7 @@ mod reads;
 mod registers;
 pub mod replication;
 pub mod search;
+pub mod strict;
 #[cfg(test)]
 mod tests;
 pub mod transaction;

@@ -8,10 +8,11 @@ use rand::seq::SliceRandom;
 use super::reference::Reference;
 use super::written::history;
 use crate::random;
-use crate::workload::txn::check::analysis::{analyse, analyse_strictly};
+use crate::workload::txn::check::analysis::analyse;
 use crate::workload::txn::check::anomaly::{Anomaly, TransactionOrder};
 use crate::workload::txn::check::judgement::{judge, order};
 use crate::workload::txn::check::search::{OrderOutcome, search};
+use crate::workload::txn::check::strict::analyse_strictly;
 use crate::workload::txn::model::Model;
 use crate::workload::txn::objects::Objects;
 

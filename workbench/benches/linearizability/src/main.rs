@@ -1,0 +1,84 @@
+//! Times the workbench's search for a linearization next to porcupine-rs, on the same histories in one process.
+//!
+//! ```sh
+//! cargo run --release --manifest-path workbench/benches/linearizability/Cargo.toml -- [FOLDER]
+//! ```
+//!
+//! `FOLDER` holds the etcd logs from Porcupine's repository (`test_data/jepsen`). Without it, that case is skipped.
+//! Each checker gets its input already parsed and split by key. The times are processor times of all threads.
+
+mod histories;
+// Including the module, which needs nothing else from its crate, saves the optimised build of that crate.
+#[allow(dead_code, unused_imports, reason = "the benchmark uses only the search for registers")]
+#[path = "../../../crates/world/src/checker/linearizability/mod.rs"]
+mod linearizability;
+mod porcupine;
+
+use std::error::Error;
+use std::path::PathBuf;
+
+use rustix::time::{ClockId, clock_gettime};
+
+use self::linearizability::{Call, Decision, default_step_limit, search_register};
+
+/// Each checker runs this many times, in turns with the other. The table shows the median.
+const ROUNDS: usize = 5;
+
+fn main() -> Result<(), Box<dyn Error>> {
+    print_row(["history", "valid", "workbench", "porcupine-rs", "ratio"].map(String::from));
+    if let Some(folder) = std::env::args_os().nth(1).map(PathBuf::from) {
+        compare("etcd logs", &histories::etcd_logs(&folder)?);
+    }
+    compare("16 concurrent writes and a stale read", &[histories::concurrent_writes(16)]);
+    compare("1,000,000 operations, 200 per key", &histories::keyed(5_000, 200));
+    Ok(())
+}
+
+/// Prints a row of the table. Panics if the checkers disagree about any register.
+fn compare(name: &str, registers: &[Vec<Call>]) {
+    let converted: Vec<_> = registers.iter().map(|calls| porcupine::convert(calls)).collect();
+    let (mut our_times, mut their_times, mut valid) = (vec![], vec![], 0);
+    for _ in 0..ROUNDS {
+        let ours = timed(&mut our_times, || registers.iter().map(|calls| check(calls)).collect());
+        let theirs = timed(&mut their_times, || {
+            converted.iter().map(|history| porcupine_rs::check_operations(history)).collect()
+        });
+        assert_eq!(ours, theirs, "the verdicts for {name} differ");
+        valid = ours.iter().filter(|is_valid| **is_valid).count();
+    }
+    let [ours, theirs] = [our_times, their_times].map(|mut times| {
+        times.sort_by(f64::total_cmp);
+        times[ROUNDS / 2]
+    });
+    print_row([
+        name.to_owned(),
+        format!("{valid} of {}", registers.len()),
+        format!("{ours:.2} ms"),
+        format!("{theirs:.2} ms"),
+        format!("{:.1}", theirs / ours),
+    ]);
+}
+
+fn print_row([name, valid, ours, theirs, ratio]: [String; 5]) {
+    println!("{name:<37} {valid:>12} {ours:>10} {theirs:>12} {ratio:>8}");
+}
+
+fn check(calls: &[Call]) -> bool {
+    match search_register(calls, histories::EMPTY, default_step_limit(calls.len())) {
+        Decision::Linearizable(_) => true,
+        Decision::Stuck { .. } => false,
+        Decision::GivenUp => panic!("the search reached its default limit"),
+    }
+}
+
+/// Returns the verdicts from `work`, and adds its processor time in milliseconds to `times`.
+fn timed(times: &mut Vec<f64>, work: impl FnOnce() -> Vec<bool>) -> Vec<bool> {
+    let now = || {
+        let time = clock_gettime(ClockId::ProcessCPUTime);
+        time.tv_sec as f64 * 1e3 + time.tv_nsec as f64 / 1e6
+    };
+    let start = now();
+    let verdicts = work();
+    times.push(now() - start);
+    verdicts
+}
