@@ -54,6 +54,21 @@ fn a_history_without_a_serial_order_is_invalid_even_without_a_cycle() {
 }
 
 #[test]
+fn real_time_guides_the_search_even_if_the_model_does_not_require_it() {
+    // Ordering the writes by their invocations is wrong, which shows only after many independent transactions.
+    let writes = "1 :invoke :txn [[:w :x 1]]\n2 :invoke :txn [[:w :x 2]]
+        2 :ok :txn [[:w :x 2]]\n1 :ok :txn [[:w :x 1]]\n";
+    let others: String = (0..30).map(|key| in_turn(&[&format!(":txn [[:w {key} 1]]")])).collect();
+    let history = format!("{writes}{others}{}", in_turn(&[":txn [[:r :x 1] [:r 29 1]]"]));
+    assert_check(
+        history,
+        "--consistency-models serializable --max-search-steps 10000",
+        0,
+        "A serial order",
+    );
+}
+
+#[test]
 fn reads_that_maelstrom_excuses_are_violations() {
     for (transactions, words) in [
         ([":txn [[:w 7 1]]", ":txn [[:r 7 9]]"], "1 unwritten value"),

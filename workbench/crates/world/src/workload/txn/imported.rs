@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::check::analysis::Analysis;
-use super::check::anomaly::{Anomaly, CycleKind};
+use super::check::anomaly::{Anomaly, CycleKind, TransactionOrder};
 use super::check::evidence::Evidence;
 use super::check::judgement::order;
 use super::check::search::{MAX_STEPS, OrderOutcome, search_within};
@@ -102,28 +102,31 @@ impl ImportedCheck<'_> {
             true => self.effort.step_limit(transactions.all.len()),
             false => self.effort.max_steps.unwrap_or(MAX_STEPS),
         };
-        let search =
-            |models: &[Model]| search_within(transactions, self.objects, order(models), max_steps);
-        let (mut outcome, mut obstacle) = search(&self.models);
         let successful = counted(count, "successful transaction");
-        if outcome == OrderOutcome::Explained {
-            let sentence =
-                format!("A serial order explains the {successful}: the history satisfies {models}");
-            return Conclusion::new(Valid, sentence);
-        }
-        if !serializable.is_empty() {
-            if order(&serializable) != order(&self.models) {
-                (outcome, obstacle) = search(&serializable);
-            }
-            if outcome == OrderOutcome::Unexplained {
-                return self.without_serial_order(&serializable, obstacle);
-            }
-            if outcome == OrderOutcome::GivenUp && needs_search {
-                return no_verdict(&format!(
-                    "no anomaly was found, but the search for a serial order stopped after {}: raise \
-                     --max-search-steps",
-                    counted(max_steps, "step")
-                ));
+        // A stricter order leaves fewer choices, so its search is much faster, and it proves the weaker models too.
+        let orders = [Some(TransactionOrder::Realtime), Some(TransactionOrder::Process), None];
+        let weakest = order(if serializable.is_empty() { &self.models } else { &serializable });
+        for tried in orders.into_iter().filter(|tried| *tried >= weakest) {
+            match search_within(transactions, self.objects, tried, max_steps) {
+                (OrderOutcome::Explained, _) if tried >= order(&self.models) => {
+                    let sentence = format!(
+                        "A serial order explains the {successful}: the history satisfies {models}"
+                    );
+                    return Conclusion::new(Valid, sentence);
+                }
+                (OrderOutcome::Explained, _) => break,
+                _ if tried != weakest => {}
+                (OrderOutcome::Unexplained, obstacle) if !serializable.is_empty() => {
+                    return self.without_serial_order(&serializable, obstacle);
+                }
+                (OrderOutcome::GivenUp, _) if needs_search => {
+                    return no_verdict(&format!(
+                        "no anomaly was found, but the search for a serial order stopped after {}: raise \
+                         --max-search-steps",
+                        counted(max_steps, "step")
+                    ));
+                }
+                _ => {}
             }
         }
 

@@ -11,6 +11,9 @@ use crate::workload::lin_kv::check::key_history::KeyOperation;
 /// The longest contradiction that is shown in full.
 const MAX_ANSWERS: usize = 6;
 
+/// The longest contradiction that is shown in full although `Excerpt::Overwritten` could show it with three operations.
+const MAX_ANSWERS_IF_OVERWRITTEN: usize = 4;
+
 /// How many operations `Excerpt::Recent` takes from the end of the contradiction.
 const RECENT: usize = 3;
 
@@ -33,7 +36,7 @@ pub fn choose<T>(
     failing: &KeyOperation,
     show: impl Fn(&KeyOperation) -> T,
 ) -> Option<Excerpt<T>> {
-    if answers.len() <= MAX_ANSWERS {
+    if answers.len() <= MAX_ANSWERS_IF_OVERWRITTEN {
         return None;
     }
     let found = failing.action.needs();
@@ -50,6 +53,9 @@ pub fn choose<T>(
         if let Some(overwrite) = overwrites.min_by_key(|other| other.action.writes().is_none()) {
             return Some(Excerpt::Overwritten([source, overwrite].map(show)));
         }
+    }
+    if answers.len() <= MAX_ANSWERS {
+        return None;
     }
     let mut recent: Vec<&KeyOperation> = answers.iter().map(|index| &operations[*index]).collect();
     recent.retain(|other| other.invocation.index != failing.invocation.index);
