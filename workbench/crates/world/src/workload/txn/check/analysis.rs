@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::anomaly::{Anomaly, CycleKind, TransactionOrder};
 use super::cycles::CycleName;
-use super::evidence::{Contradiction, Dependency, Evidence, Findings};
+use super::evidence::{Contradiction, Dependency, Evidence, Findings, Rules};
 use super::graph::{Relation, Version};
 use super::transaction::{Access, StepId, Transactions};
 use super::{cycles, graph, lists, registers};
@@ -23,36 +23,50 @@ pub struct Analysis {
 
 /// Finds the anomalies in `history`. `order` adds process or real-time edges to the dependency graph.
 pub fn analyse(history: &History, objects: Objects, order: Option<TransactionOrder>) -> Analysis {
+    analyse_with(Rules::Maelstrom, history, objects, order).0
+}
+
+/// Like [`analyse`], with a choice of rules. Also returns the versions of the keys.
+pub fn analyse_with(
+    rules: Rules,
+    history: &History,
+    objects: Objects,
+    order: Option<TransactionOrder>,
+) -> (Analysis, Vec<Version>) {
     let transactions = Transactions::of(history, objects == Objects::Lists);
     let findings = match objects {
-        Objects::Registers => registers::check(&transactions),
-        Objects::Lists => lists::check(&transactions),
+        Objects::Registers => registers::check(&transactions, rules),
+        Objects::Lists => lists::check(&transactions, rules),
     };
     let mut anomalies = BTreeMap::new();
-    let contradiction = match findings {
+    let (contradiction, versions) = match findings {
         Ok(Findings { anomalies: found, versions }) => {
             let found = found.into_iter().filter(|(_, cases)| !cases.is_empty());
             anomalies.extend(found);
-            Dependencies { transactions: &transactions, versions, objects, order }
+            let transactions = &transactions;
+            Dependencies { transactions, versions: &versions, objects, order, assumed: None }
                 .check(&mut anomalies);
-            None
+            (None, versions)
         }
-        Err(contradiction) => Some(contradiction),
+        Err(contradiction) => (Some(contradiction), vec![]),
     };
-    Analysis { transactions, anomalies, contradiction }
+    (Analysis { transactions, anomalies, contradiction }, versions)
 }
 
-struct Dependencies<'a> {
-    transactions: &'a Transactions,
-    versions: Vec<Version>,
-    objects: Objects,
-    order: Option<TransactionOrder>,
+/// Everything that determines the dependency graph.
+pub struct Dependencies<'a> {
+    pub transactions: &'a Transactions,
+    pub versions: &'a [Version],
+    pub objects: Objects,
+    pub order: Option<TransactionOrder>,
+    /// The order from which `versions` were inferred, if any. Every cycle then depends on that order.
+    pub assumed: Option<TransactionOrder>,
 }
 
 impl Dependencies<'_> {
     /// Adds the graph's cycles to `anomalies`. Also adds an anomaly if the graph is empty, or if the search gave up.
-    fn check(&self, anomalies: &mut BTreeMap<Anomaly, Vec<Evidence>>) {
-        let graph = graph::build(self.transactions, &self.versions, self.objects, self.order);
+    pub fn check(&self, anomalies: &mut BTreeMap<Anomaly, Vec<Evidence>>) {
+        let graph = graph::build(self.transactions, self.versions, self.objects, self.order);
         let is_ordered = self.order == Some(TransactionOrder::Realtime)
             && self.transactions.ok().next().is_some();
         if !is_ordered && graph.edge_weights().all(Option::is_none) {
@@ -63,10 +77,11 @@ impl Dependencies<'_> {
         for cycle in cycles.found {
             let links = self.links(&cycle);
             let (kind, order) = name(&links);
-            anomalies.entry(Anomaly::Cycle(kind, order)).or_default().push(Evidence::Cycle(links));
+            let anomaly = Anomaly::Cycle(kind, order.max(self.assumed));
+            anomalies.entry(anomaly).or_default().push(Evidence::Cycle(links));
         }
         for (kind, order) in cycles.exist {
-            let anomaly = Anomaly::CycleExists(kind, order);
+            let anomaly = Anomaly::CycleExists(kind, order.max(self.assumed));
             let is_ruled_out = |model| anomalies.keys().any(|found| found.is_forbidden_by(model));
             if !anomaly.forbidden_by().iter().copied().all(is_ruled_out) {
                 anomalies.insert(anomaly, vec![Evidence::Certain]);
