@@ -1,7 +1,8 @@
 //! A linearizable key-value store built on the OmniPaxos library. The library decides the order of the commands, but
-//! does no I/O. This file gives the library a clock and a network.
+//! does no I/O. This file gives the library a clock and a network, and `storage.rs` gives it a disk.
 
 pub mod kv;
+mod storage;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,9 +14,9 @@ use omnipaxos::messages::Message;
 use omnipaxos::storage::{Entry, NoSnapshot};
 use omnipaxos::util::{LogEntry, NodeId};
 use omnipaxos::{ClusterConfig, OmniPaxos, ServerConfig};
-use omnipaxos_storage::memory_storage::MemoryStorage;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use storage::DiskStorage;
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
@@ -34,19 +35,26 @@ pub struct Server {
 }
 
 struct State {
-    paxos: OmniPaxos<Command, MemoryStorage<Command>>,
+    paxos: OmniPaxos<Command, DiskStorage>,
     kv: Kv,
     /// How many entries of the log have been applied.
     applied: usize,
     /// The commands executed so far, to skip duplicates: a duplicated message can put a command into the log twice.
     executed: BTreeSet<CommandId>,
-    /// How many commands this node has proposed.
-    proposed: u64,
+    /// The ID of the last command that this node proposed.
+    last_id: CommandId,
     waiting: BTreeMap<CommandId, oneshot::Sender<Result<Response>>>,
 }
 
-/// The node that proposed a command, and the command's sequence number on that node.
-type CommandId = (NodeId, u64);
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct CommandId {
+    /// The node that proposed the command.
+    node: NodeId,
+    /// How many times that node had started. Without this field, a restarted node would reuse the IDs in the log.
+    incarnation: u64,
+    /// Counts the commands of that incarnation.
+    sequence: u64,
+}
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Command {
@@ -87,10 +95,12 @@ impl Handler for Server {
             resend_message_tick_timeout: TIMEOUT_TICKS,
             ..ServerConfig::default()
         };
-        let paxos = cluster.build_for_server(server, MemoryStorage::default());
+        let storage = DiskStorage::open(node.clone());
+        let last_id = CommandId { node: pid, incarnation: storage.incarnation(), sequence: 0 };
+        let paxos = cluster.build_for_server(server, storage);
         let paxos = paxos.expect("a cluster of at least two nodes");
         let (kv, executed, waiting) = Default::default();
-        let state = State { paxos, kv, applied: 0, executed, proposed: 0, waiting };
+        let state = State { paxos, kv, applied: 0, executed, last_id, waiting };
         Server { node, names, state: Mutex::new(state) }
     }
 
@@ -129,8 +139,8 @@ impl Server {
     async fn propose(&self, operation: Operation) -> Result<Response> {
         let (sender, response) = oneshot::channel();
         let id = self.drive(|state| {
-            state.proposed += 1;
-            let id = (state.paxos.get_pid(), state.proposed);
+            state.last_id.sequence += 1;
+            let id = state.last_id;
             state.waiting.insert(id, sender);
             state.paxos.append(Command { id, operation }).expect("no change of membership");
             id
