@@ -1,11 +1,12 @@
-//! Generates a module for each mutation in mutations.toml, and for each batch interval that the
-//! chapter on 3e tries. Each module is the stage's own source with the change applied, so an edit
-//! to a stage either carries over or fails the build.
+//! Generates a module for each mutation in mutations.toml, for each batch interval that the
+//! chapter on 3e tries, and for membership change in plain Raft. Each module is the stage's own source
+//! with the change applied, so an edit to a stage either carries over or fails the build.
 
 use std::fmt::Write;
+use std::path::Path;
 use std::process::ExitCode;
 
-use mutant::{read, with_messages_of, write};
+use mutant::{read, with_messages_of, with_modules_inline, write};
 use mutation::Mutation;
 use workbench_make::own_stage::crate_name;
 
@@ -17,8 +18,19 @@ const BATCHES: &str = "book/stages/broadcast-3e/src/lib.rs";
 const INTERVAL: &str = "const BATCH_INTERVAL: Duration = Duration::from_millis(200);";
 const INTERVALS: [u64; 5] = [50, 100, 200, 400, 800];
 
+/// The source of the stage on membership change, and the edits that turn off pre-vote, CheckQuorum, ReadIndex and
+/// snapshots. What remains is the design of a reader who starts that chapter from `raft-dedup`.
+const MEMBERSHIP: &str = "book/stages/raft-membership/src/lib.rs";
+const TO_PLAIN_RAFT: [(&str, &str); 4] = [
+    ("else if self.pre_vote().await {", "else {"),
+    ("self.raft.lock().check_quorum();", ""),
+    ("if is_read_only(&txn) {", "if false {"),
+    ("self.compact();", ""),
+];
+
 fn main() -> ExitCode {
-    mutant::exit(generate_mutations().and_then(|()| generate_intervals()))
+    let generators = [generate_mutations, generate_intervals, generate_plain_membership];
+    mutant::exit(generators.into_iter().try_for_each(|generate| generate()))
 }
 
 fn generate_mutations() -> Result<(), String> {
@@ -61,4 +73,18 @@ fn generate_intervals() -> Result<(), String> {
         "\n/// Every interval, shortest first.\npub static ALL: &[Variant] = &[\n{list}];\n"
     );
     write("intervals.rs", &(modules + &list))
+}
+
+fn generate_plain_membership() -> Result<(), String> {
+    let mut source = with_modules_inline(Path::new(MEMBERSHIP), 0, &|file| read(file))?;
+    for (find, replace) in TO_PLAIN_RAFT {
+        if source.matches(find).count() != 1 {
+            return Err(format!(
+                "{MEMBERSHIP} and its modules do not contain this once:\n\n{find}"
+            ));
+        }
+        source = source.replace(find, replace);
+    }
+    let module = format!("#[allow(unused, clippy::all)]\nmod plain_membership {{\n{source}}}\n");
+    write("plain_membership.rs", &module)
 }

@@ -49,7 +49,7 @@ pub fn module(name: &str, mutation: &Mutation) -> Result<String, String> {
 }
 
 /// Inlines a module's submodules, so that it compiles in another crate. The root has `depth` 0.
-fn with_modules_inline(
+pub fn with_modules_inline(
     file: &Path,
     depth: usize,
     read: &dyn Fn(&Path) -> Result<String, String>,

@@ -451,7 +451,9 @@ impl Raft {
 
     pub fn show(&self, view: &mut View) {
         view.field("role", self.role).field("term", self.current_term());
-        view.field("pending reads", self.pending_reads.len());
+        if !self.pending_reads.is_empty() {
+            view.field("pending reads", self.pending_reads.len());
+        }
         let compacted = self.snapshot_index();
         view.compacted_log(compacted, &self.persistent.log, self.commit_index, |entry| {
             (entry.term, &entry.txn)

@@ -10,8 +10,12 @@
 //! 3. append the new configuration   n1 n2 n3
 //! ```
 //!
-//! During a step, some nodes still use the previous step's quorums. But the quorums of consecutive steps always
-//! overlap, so two groups of nodes can never decide independently.
+//! During a step, some nodes still use the previous step's quorums. The quorums of consecutive steps overlap.
+//! So do the quorums of two competing changes, because both joint configurations need a majority of the old members.
+//! Two groups of nodes can therefore never decide independently.
+//!
+//! A new leader may inherit an uncommitted configuration. Its no-op entry commits that configuration, so the change
+//! continues even if no client writes.
 
 use tokio::sync::oneshot;
 

@@ -13,6 +13,9 @@ use super::{
     Is, Solution, Table, assert_only_unseen_pass, assert_valid_with_a_thousand_seeds, raft,
 };
 
+// The module `plain_membership`: our stage on membership change, without the features of the three chapters before it.
+include!(concat!(env!("OUT_DIR"), "/plain_membership.rs"));
+
 const FAST: Twist = Timers(50, 150);
 const SLOW: Twist = Timers(200, 1_000);
 
@@ -86,6 +89,7 @@ fn add_snapshots(table: &mut Table) {
     table.right("random sessions", with(&[Claims]));
     table.right("a snapshot per entry", raft(&[Snapshots(1), Sessions], &[FAST, Claims]));
     table.right("a snapshot per 6 entries", raft(&[Snapshots(6), Sessions], &[Claims]));
+    table.right("snapshots in plain Raft", raft(&[Snapshots(4), Sessions], &[Claims]));
     table.large("the previous stage", named("raft-reads"));
     table.wrong("keeps the lists in lin-kv", named("commit-record"));
     table.large("a snapshot per 100 entries", raft(&[Snapshots(100), Sessions], &[]));
@@ -114,11 +118,12 @@ fn add_membership(table: &mut Table) {
         raft(&[SingleServerChanges, EmptyEntryPerTerm, PreVote, CheckQuorum, Snapshots(4)], more)
     };
     table.challenge("raft-membership");
+    table.right("joint consensus in plain Raft", Program::of::<plain_membership::Server>());
     table.right("single-server changes", with(&[Claims]));
     table.right("single-server changes, short timeouts", with(&[FAST, Claims]));
     table.right("single-server changes, long timeouts", with(&[SLOW, Claims]));
     table.right(
-        "single-server changes in plain Raft",
+        "single-server changes with only the no-op entry",
         raft(&[SingleServerChanges, EmptyEntryPerTerm], &[Claims]),
     );
     table.wrong("the previous stage", named("raft-snapshots"));
@@ -137,12 +142,22 @@ fn add_membership(table: &mut Table) {
     );
 }
 
+/// The intermediate steps that the chapters' hints suggest, and the exercise in "Where to go from here".
+fn add_suggestions(table: &mut Table) {
+    table.challenge("raft-dedup");
+    table.right("snapshots without sessions", raft(&[Snapshots(4)], &[Claims]));
+    table.right("quorums of a configuration", Program::of::<plain_membership::Server>());
+    table.challenge("paxos");
+    table.right("a key-value store on Raft's log", raft(&[], &[Claims]));
+}
+
 fn table() -> Table {
     let mut table = Table::default();
     add_leadership(&mut table);
     add_reads(&mut table);
     add_snapshots(&mut table);
     add_membership(&mut table);
+    add_suggestions(&mut table);
     table
 }
 
@@ -212,6 +227,19 @@ fn competing_single_server_changes_lose_a_committed_entry() {
         (1..=50).any(|seed| !judge_seed(&program, &options, seed).is_valid())
     };
     assert!(fails(&[ChangesBeforeOwnEntry]) && !fails(&[]));
+}
+
+/// No client writes in this scenario, so only the no-op entry can commit the configuration that a new leader inherits.
+#[test]
+fn a_new_leader_finishes_an_inherited_change_without_any_writes() {
+    let file = ScenarioFile::new("inherited-change.toml", include_str!("inherited-change.toml"));
+    let options = Options::of_scenario(file).unwrap();
+    let stalls = |program: Program| {
+        let failure = |seed| judge_seed(&program, &options, seed).failure;
+        (1..=20).filter_map(failure).any(|failure| failure == "stalled-reconfiguration")
+    };
+    assert!(!stalls(server("joint consensus in plain Raft").program));
+    assert!(stalls(raft(&[SingleServerChanges, ChangesBeforeOwnEntry], &[])));
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use common::{Handler, Mutex, Node, Result};
 use serde::{Deserialize, Serialize};
+use workbench::sweep::judge_seed;
 
 use super::Table;
 use super::design::{RPC_TIMEOUT, Twists, deliver, is_acknowledged, number, pause, twisted};
@@ -20,6 +21,7 @@ pub fn add(table: &mut Table) {
     table.right("collects its writes, and applies them in the end", node(&[Alone, Slow, Buffers]));
     table.wrong("takes the lock for each step", node(&[Alone, Slow, TimesEachWrite]));
     table.wrong("returns 0 for a key without a value", node(&[Alone, Zero]));
+    table.wrong("every read returns null", node(&[Alone, ReadsNull]));
     table.wrong("the first write to a key stays", node(&[Alone, FirstWins]));
     table.wrong("replies with the reads alone", node(&[Alone, OnlyReads]));
     table.wrong("does not see its own writes", node(&[Alone, Buffers, IgnoresTheBuffer]));
@@ -50,6 +52,14 @@ pub fn add(table: &mut Table) {
     table.wrong("sends the first write to each key", node(&[RETRIES, SendsTheFirst]));
 }
 
+#[test]
+fn reads_that_always_return_null_pass_maelstroms_checks() {
+    let flags = "-w txn-rw-register --node-count 1 --time-limit 2 --rate 100 --concurrency 2n \
+                 --consistency-models read-uncommitted --availability total";
+    let program = twisted::<Registers, Twist>(&[Alone, ReadsNull]);
+    assert!(judge_seed(&program, &flags.parse().unwrap(), 1).is_valid());
+}
+
 #[derive(Clone, Copy, PartialEq)]
 enum Twist {
     Alone,
@@ -67,6 +77,7 @@ enum Twist {
     Buffers,
     IgnoresTheBuffer,
     Zero,
+    ReadsNull,
     OnlyReads,
     CopiesSlowly,
     // Which write wins.
@@ -179,6 +190,7 @@ impl Registers {
                 let own = writes.iter().rfind(|write| write.key == *key && !has(IgnoresTheBuffer));
                 let last = own.or(self.state.lock().registers.get(key)).copied();
                 *value = last.and_then(|write| write.value).or(has(Zero).then_some(0));
+                value.take_if(|_| has(ReadsNull));
             }
             if has(Slow) {
                 pause(1).await;

@@ -50,7 +50,7 @@ pub enum Colour {
 
 pub struct Storyboard {
     trace: Json,
-    /// Makes a card from the state that a node shows.
+    /// Makes a card from the state that a node shows. The field `node` has the node's name.
     card: fn(&Json) -> Card,
     elements: Vec<String>,
     moments: usize,
@@ -112,7 +112,11 @@ impl Storyboard {
     }
 
     fn cards(&mut self, time: i64, outlined: &[usize]) {
-        let cards = [0, 1, 2].map(|node| (self.card)(self.shown(node, time)));
+        let cards = [0, 1, 2].map(|node| {
+            let mut state = self.shown(node, time).clone();
+            state["node"] = format!("n{node}").into();
+            (self.card)(&state)
+        });
         let lines = cards.iter().map(|card| card.lines.len()).max().unwrap_or(0);
         let (top, height) = (self.height + MARGIN, (lines + 1) * LINE_HEIGHT + MARGIN);
         self.height = top + height;

@@ -1,4 +1,4 @@
-//! The storyboards and replays of the track on Raft.
+//! The storyboards and replays of the part on Raft in production.
 
 use book_runs::{mutations, servers};
 use serde::Deserialize;
@@ -56,18 +56,21 @@ fn compaction(state: &Json) -> Card {
     Card { lines, colour: if compacted > 0 { Colour::Blue } else { Colour::Plain } }
 }
 
-/// A node's role and configuration, coloured by the step of the change.
+/// A node's role and configuration, coloured by the step of the change from n0 and n1 to n1 and n2.
 fn configuration(state: &Json) -> Card {
     let names =
         |field: &str| Vec::<String>::deserialize(&state[field]).ok().map(|names| names.join(" "));
     let (members, role) = (names("members").expect("members"), election(state).lines.remove(0));
-    match names("old members") {
-        Some(old) => {
-            Card { lines: vec![role, old, format!("and {members}")], colour: Colour::Orange }
+    let is_member = members.contains(state["node"].as_str().expect("a name"));
+    let (role, configuration, colour) = match names("old members") {
+        Some(old) => (role, format!("{old} + {members}"), Colour::Orange),
+        None if members == "n0 n1" => {
+            (if is_member { role } else { "learner".into() }, members, Colour::Plain)
         }
-        None if members == "n0 n1" => Card { lines: vec![role, members], colour: Colour::Plain },
-        None => Card { lines: vec![role, members], colour: Colour::Blue },
-    }
+        None if is_member || role == "leader" => (role, members, Colour::Blue),
+        None => ("removed".into(), members, Colour::Blue),
+    };
+    Card { lines: vec![role, configuration], colour }
 }
 
 fn entries(state: &Json) -> u64 {
@@ -192,9 +195,10 @@ fn a_leader_removes_itself_through_a_joint_configuration() {
     let run = run(servers::named("raft-membership"), JOINT_CONSENSUS);
     let picture = Storyboard::new(&run, configuration)
         .moment(2050, "n0 leads, and sends its log to the learner, n2.")
-        .moment(2150, "n2 has caught up, so n0 appends the joint configuration.")
-        .moment(2250, "That entry is committed, so n0 appends the new configuration.")
-        .moment(3600, "n0 has stepped down, and the new members have elected a leader.");
+        .moment(2110, "n2 has caught up. n0 appends the joint configuration, and uses it at once.")
+        .moment(2150, "The entry reaches the others, and both majorities commit it.")
+        .moment(2210, "n0 appends the new configuration, in which it is not a member.")
+        .moment(3600, "That entry is committed too. n0 has stepped down, and n2 has been elected.");
     keep("joint-consensus.svg", &picture.svg("The leader, n0, replaces itself with n2."));
     keep("trace-joint-consensus.json", &replay(&run, 1950, 2400));
     let leaders = leaders(&run);
