@@ -59,8 +59,8 @@ jobs:
       - run: cargo +stable install --locked cargo-deny
       - run: cargo +stable deny check
 
-  # The stages that `make` lists, except those whose challenge needs kills or --no-cas, which the release that
-  # `make maelstrom` downloads doesn't have.
+  # The stages that `make` lists, except those whose challenge needs kills, --no-cas or a custom workload, which the
+  # release that `make maelstrom` downloads doesn't have.
   stages:
     runs-on: ubuntu-24.04
     outputs:
@@ -70,6 +70,7 @@ jobs:
       - id: find
         run: |
           names=$(for stage in $(make | sed -n 's/^Stages: //p'); do
+            [ ! -e "book/stages/$stage/workload.rs" ] || continue
             grep -Eq "^$stage(_targets)? *=.*(kill|--no-cas)" workbench/challenges.mk || echo "$stage"
           done | jq --raw-input --null-input --compact-output '[inputs]')
           echo "names=$names" >> "$GITHUB_OUTPUT"

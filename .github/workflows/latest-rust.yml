@@ -31,6 +31,9 @@ jobs:
     permissions:
       actions: write
     steps:
-      - run: gh api --method PUT "repos/$GITHUB_REPOSITORY/actions/workflows/latest-rust.yml/enable"
+      - run: |
+          for workflow in latest-rust.yml soak.yml; do
+            gh api --method PUT "repos/$GITHUB_REPOSITORY/actions/workflows/$workflow/enable"
+          done
         env:
           GH_TOKEN: ${{ github.token }}

@@ -26,6 +26,7 @@ mod programs;
 mod replies;
 mod report;
 mod restarts;
+mod seed_ranges;
 mod services;
 mod shrinks;
 mod signals;
@@ -107,6 +108,7 @@ fn main() -> ExitCode {
         programs::tests(),
         stored::tests(),
         elsewhere::tests(),
+        seed_ranges::tests(),
         services::tests(),
         transactions::tests(),
         flags::tests(),

@@ -1,0 +1,52 @@
+# Searches for rare failures every night. The book's page "Sweeps in CI" explains the first job.
+name: soak
+
+on:
+  schedule:
+    - cron: "43 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+# The version that check.yml tests.
+env:
+  RUSTUP_TOOLCHAIN: 1.95.0
+
+jobs:
+  sweep:
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [broadcast-3c, raft-membership, percolator]
+        shard: [0, 1, 2, 3]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    env:
+      STAGE_NAME: ${{ matrix.stage }}
+      SHARD: ${{ matrix.shard }}
+      SHARD_COUNT: 4
+      SEEDS_PER_SHARD: 10000
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - name: Sweep this machine's range of seeds
+        run: |
+          range=$(((GITHUB_RUN_NUMBER - 1) * SHARD_COUNT + SHARD))
+          make sweep MODULE="$STAGE_NAME" FLAGS=--fail-fast \
+            SEED=$((range * SEEDS_PER_SHARD + 1)) SEEDS="$SEEDS_PER_SHARD"
+      - name: Keep the smallest failing run
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: ${{ matrix.stage }}-${{ matrix.shard }}
+          path: store/sweep/latest/example/
+
+  # The tests that are too slow for every change. The job above does the long sweeps, so this job's sweep is short.
+  slow-tests:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: make soak SEEDS=1000
