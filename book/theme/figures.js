@@ -84,8 +84,11 @@
         return element('script', { type: 'application/json' }, comment.data);
     }
 
-    /** The quotation below a lab is for those who cannot see it. */
+    /** The picture above a lab and the quotation below it are for those who cannot see it. */
     function lab(mark) {
+        if (mark.previousElementSibling?.matches('.picture')) {
+            mark.previousElementSibling.remove();
+        }
         take(mark);
         return element('figure', {}, element('packed-lab', {}, dataOf(mark)));
     }

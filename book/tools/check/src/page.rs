@@ -81,15 +81,17 @@ fn mark(lines: &[&str], first: usize) -> Result<Mark, Fault> {
     let head = inside.next().unwrap_or_default();
     let mut words = head.split_whitespace().map(str::to_owned);
 
+    let is_table = head.starts_with("table ");
     let mut place = last + 1..last + 1;
     while is_filled(&place.end) {
         let (index, text) = (place.end, lines[place.end]);
         // A block may start with one line that isn't code: a caption, a picture, or an mdBook `#include` comment.
-        // The rest of the block must be fenced code.
+        // The rest of the block must be fenced code, except in a table.
         let is_caption = lines.get(index + 1).is_some_and(|next| fence(next).is_some());
         let is_own = is_caption || text.starts_with("![") || text.starts_with("<!-- {");
         place.end = match end_of_code(lines, index)? {
             Some(end) => end,
+            None if is_table && text.starts_with('|') => index + 1,
             None if is_own && place.is_empty() => index + 1,
             None => {
                 return Err((index + 1, "leave an empty line after a mark and its block".into()));

@@ -15,14 +15,16 @@ pub use replay::INCLUDE_TRACE;
 
 /// Whether the mark's content is produced by a test, rather than read from the repository's files.
 pub fn is_kept(mark: &Mark) -> bool {
-    ["output", "picture", "replay", "lab"].contains(&mark.kind.as_str())
+    ["output", "table", "picture", "replay", "lab"].contains(&mark.kind.as_str())
 }
 
-/// Generates the block for a mark on `page`. `made` is what a test produced: an output, a picture or a recorded run.
+/// Generates the block for a mark on `page`. `made` is what a test produced: an output, a table, a picture or a
+/// recorded run.
 pub fn of_test(mark: &Mark, page: &str, made: &str) -> Result<String, Fault> {
     let block = match mark.kind.as_str() {
         "picture" => picture::picture(mark, page, made),
         "replay" | "lab" => replay::replay(mark),
+        "table" => Ok(made.to_owned()),
         _ => output::output(mark, made),
     };
     without_callouts(mark, block)
@@ -46,7 +48,7 @@ pub fn of_files(mark: &Mark, repository: &Repository) -> Result<String, Fault> {
         "file" => without_callouts(mark, output::file(mark, repository)),
         "mutation" => without_callouts(mark, mutation::mutation(mark, repository)),
         kind => {
-            let kinds = "output, picture, replay, lab, listing, diff, file, mutation";
+            let kinds = "output, table, picture, replay, lab, listing, diff, file, mutation";
             Err((mark.line, format!("there is no mark `{kind}`. There are: {kinds}")))
         }
     }

@@ -17,6 +17,13 @@ fn a_listing_shows_an_item_with_its_callouts() {
 }
 
 #[test]
+fn a_table_ends_at_its_last_row() {
+    let table = "<!-- table a.md -->\n| a |\n|---|\n| 1 |\n";
+    assert_eq!(with_page(table).accepted(), table);
+    with_page(&format!("{table}Text.\n")).fails_with("leave an empty line");
+}
+
+#[test]
 fn a_diff_shows_three_lines_around_each_change() {
     let page = with_page("<!-- diff old.rs new.rs -->\n")
         .with("old.rs", "a\n1\n2\n3\n4\n5\n6\n7\n")

@@ -14,7 +14,8 @@ crate::tests![
     a_replay_of_logs_marks_skipped_offsets,
     captions_and_buttons_are_on_one_screen_with_the_ring,
     compared_replays_are_side_by_side,
-    no_diagram_is_cut_off_on_a_desktop,
+    no_diagram_or_listing_is_cut_off_on_a_desktop,
+    the_sidebar_unfolds_only_the_current_part,
     a_phone_shows_whole_tables_and_whole_flags,
     a_theme_that_the_book_does_not_have_is_replaced,
     callouts_link_both_ways,
@@ -155,15 +156,33 @@ async fn compared_replays_are_side_by_side(browser: &Browser) -> Result<()> {
     page.close().await
 }
 
-async fn no_diagram_is_cut_off_on_a_desktop(browser: &Browser) -> Result<()> {
-    const CUT_OFF: &str = "[...document.querySelectorAll('.picture .scroll')]\
-        .filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.ariaLabel)";
-    let page = browser.page(View::DESK).await?;
+/// The sidebar is open, and so is every folded solution, which leaves a listing the least room.
+async fn no_diagram_or_listing_is_cut_off_on_a_desktop(browser: &Browser) -> Result<()> {
+    const CUT_OFF: &str = "[...document.querySelectorAll('.picture .scroll, main pre > code')]\
+        .filter((one) => one.scrollWidth > one.clientWidth)\
+        .map((one) => one.ariaLabel ?? one.textContent.split('\\n')[0])";
+    let page = browser.page(View { width: 1280, ..View::DESK }).await?;
+    let mut cut_off = vec![];
     for file in pages()? {
         page.open_file(&file, "").await?;
-        let cut_off: Vec<String> = page.evaluate(CUT_OFF).await?;
-        assert_eq!(cut_off, [""; 0], "{}", file.display());
+        page.run("document.querySelectorAll('details').forEach((one) => { one.open = true })")
+            .await?;
+        let found: Vec<String> = page.evaluate(CUT_OFF).await?;
+        cut_off.extend(found.iter().map(|start| format!("{}: {start}", name(&file))));
     }
+    assert_eq!(cut_off, [""; 0]);
+    page.close().await
+}
+
+async fn the_sidebar_unfolds_only_the_current_part(browser: &Browser) -> Result<()> {
+    const SHOWN: &str = "[...document.querySelectorAll('.sidebar a')]\
+        .filter((link) => link.checkVisibility()).map((link) => link.textContent.trim())";
+    let page = browser.page(View::DESK).await?;
+    page.open_file(&folder()?.join("broadcast-3c.html"), "").await?;
+    let shown: Vec<String> = page.evaluate(SHOWN).await?;
+    let is_shown = |title: &str| shown.iter().any(|link| link == title);
+    assert!(is_shown("Broadcast 3d") && is_shown("IV. Consensus"), "{shown:?}");
+    assert!(!is_shown("Quorums"), "{shown:?}");
     page.close().await
 }
 
