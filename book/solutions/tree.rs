@@ -24,7 +24,7 @@ pub struct Server {
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
     Broadcast { message: i64 },
-    Pass { message: i64, from: String },
+    Gossip { message: i64, from: String },
     Read,
     Topology { topology: BTreeMap<String, Vec<String>> },
 }
@@ -33,7 +33,7 @@ pub enum Request {
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
     BroadcastOk,
-    PassOk,
+    GossipOk,
     ReadOk { messages: BTreeSet<i64> },
     TopologyOk,
 }
@@ -52,9 +52,9 @@ impl Handler for Server {
                 self.learn(message, None);
                 Ok(Response::BroadcastOk)
             }
-            Request::Pass { message, from } => {
+            Request::Gossip { message, from } => {
                 self.learn(message, Some(from));
-                Ok(Response::PassOk)
+                Ok(Response::GossipOk)
             }
             Request::Read => Ok(Response::ReadOk { messages: self.messages.lock().clone() }),
             Request::Topology { mut topology } => {
@@ -81,7 +81,7 @@ impl Server {
 
 /// Sends `message` to `peer`, and retries until it is acknowledged.
 async fn deliver(node: Node, peer: String, message: i64) {
-    let request = Request::Pass { message, from: node.id().to_owned() };
+    let request = Request::Gossip { message, from: node.id().to_owned() };
     let mut backoff = INITIAL_BACKOFF;
     while node.rpc::<Response>(&peer, &request, RPC_TIMEOUT).await.is_err() {
         // Without jitter, requests that failed together would be retried together.

@@ -30,18 +30,21 @@ const STAIRCASE: &str =
     "make simulate MODULE=broadcast-3c FLAGS=\"--rate 1 --latency 100\" SEED=613";
 
 /// The pictures that show an idea, and not a run. They are edited in `book/src/pictures`.
-const DRAWINGS: [&str; 11] = [
+const DRAWINGS: [&str; 14] = [
+    "three-nodes.svg",
     "no-reply.svg",
     "stable-values.svg",
     "spanning-trees.svg",
     "consumer-offsets.svg",
     "write-cycle.svg",
+    "held-back.svg",
     "majorities.svg",
     "paxos-phases.svg",
     "raft-roles.svg",
     "raft-diverging-logs.svg",
     "raft-results-table.svg",
     "one-follower.svg",
+    "two-majorities.svg",
 ];
 
 /// The window of the run of `command`, in milliseconds.

@@ -12,10 +12,6 @@ pub const RUNS: &[(&str, &str)] = &[
     ("run-3a-of-five", "make simulate MODULE=broadcast-3a CHALLENGE=broadcast-3b SEED=1"),
     ("run-3b", "make simulate MODULE=broadcast-3b SEED=1"),
     ("run-3b-partitioned", "make simulate MODULE=broadcast-3b CHALLENGE=broadcast-3c SEED=1"),
-    (
-        "sweep-3b-partitioned",
-        "make sweep MODULE=broadcast-3b CHALLENGE=broadcast-3c SEEDS=100 DRAW=no",
-    ),
     ("sweep-3b-drawn", "make sweep MODULE=broadcast-3b CHALLENGE=broadcast-3c SEEDS=100"),
     ("sweep-3b", "make sweep MODULE=broadcast-3b SEEDS=100"),
     (
@@ -27,23 +23,16 @@ pub const RUNS: &[(&str, &str)] = &[
         "run-3c-too-slow",
         "make simulate MODULE=broadcast-3c CHALLENGE=broadcast-3b FLAGS=\"--latency 600\" SEED=1",
     ),
-    ("sweep-3c", "make sweep MODULE=broadcast-3c SEEDS=100 DRAW=no"),
-    (
-        "sweep-3c-all-faults",
-        "make sweep MODULE=broadcast-3c FLAGS=\"--loss 0.2 --duplicate 0.2\" SEEDS=20 DRAW=no",
-    ),
+    ("sweep-3c", "make sweep MODULE=broadcast-3c SEEDS=100"),
 ];
 
 /// The output of a comparison, the stage before, and the command.
-pub const COMPARISONS: [(&str, &str, &str); 6] = [
-    ("compare-3b", "broadcast-3a", "make compare MODULE=broadcast-3b SEEDS=100"),
-    ("compare-3c", "broadcast-3b", "make compare MODULE=broadcast-3c SEEDS=100"),
+pub const COMPARISONS: [(&str, &str, &str); 3] = [
     (
         "compare-3c-quiet",
         "broadcast-3b",
         "make compare MODULE=broadcast-3c CHALLENGE=broadcast-3b SEEDS=100",
     ),
-    ("compare-3e", "broadcast-3d", "make compare MODULE=broadcast-3e SEEDS=5"),
     ("compare-5c", "kafka-5b", "make compare MODULE=kafka-5c FROM=kafka-5b SEEDS=2"),
     ("compare-6c", "txn-6b", "make compare MODULE=txn-6c SEEDS=10 DRAW=yes"),
 ];

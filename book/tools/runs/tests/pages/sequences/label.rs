@@ -14,7 +14,6 @@ pub fn label(body: &Json) -> String {
             format!("held by {}", body["value"]["token"])
         }
         "cas" if field("key") == "lock" => format!("cas to {}", body["to"]["token"]),
-        "replicate" if body["origin"].is_string() => format!("value {}", field("message")),
         "generate_ok" => body["id"].to_string(),
         "broadcast" => format!("broadcast {}", field("message")),
         "gossip" => format!("gossip {}", field("messages")),

@@ -42,15 +42,6 @@ const DIAGRAMS: &[Diagram] = &[
         description: "n1 grants token 3. Later, n0 takes over the lock and grants token 2.",
     },
     Diagram {
-        name: "held-back.svg",
-        server: || servers::named("causal-broadcast"),
-        scenario: "held-back.toml",
-        columns: &["n0", "n1", "n2"],
-        window: 0..1000,
-        failure: &[],
-        description: "Value 2 reaches n2 before value 1, which it depends on. n2 delivers neither until both have arrived.",
-    },
-    Diagram {
         name: "ids-partition.svg",
         server: || servers::named("unique-ids"),
         scenario: "ids-partition.toml",
