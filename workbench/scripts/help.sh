@@ -96,8 +96,8 @@ make lint                             check formatting, lints and documentation
 make bench                            benchmark the nodes and the workbench
 make bench-sweeps                     compare sweep speed with madsim, turmoil
                                       and an earlier commit (FROM=)
-make fuzz                             fuzz the message parsers of nodes and the
-                                      workbench (FUZZ_SECONDS=60, FUZZ_TARGETS=)
+make fuzz                             fuzz the parsers of messages and of EDN
+                                      (FUZZ_SECONDS=60, FUZZ_TARGETS=)
 make soak                             run the slow tests, and vary their seeds;
                                       sweep with loss, duplicates and latency
                                       (SEEDS=100000)
