@@ -63,6 +63,16 @@ fn with_echo() -> Folder {
 }
 
 #[test]
+fn a_copy_of_a_stage_with_rewritten_flags_names_its_own_challenge_in_the_comment() {
+    let folder = with_echo();
+    let table = STAGE_TABLE.replace("of echo.", "of lock.").replace("$(echo)", "-w echo");
+    folder.write("echo/Cargo.toml", &format!("{MANIFEST}\n{table}"));
+    let stage = NewStage { name: "mine", from: Some("echo"), challenge: "echo" };
+    stage.create(&folder.workspace()).unwrap();
+    assert_contains(&std::fs::read_to_string(folder.path("mine/Cargo.toml")).unwrap(), STAGE_TABLE);
+}
+
+#[test]
 fn errors_of_new_and_remove_list_the_valid_names() {
     let folder = Folder::new();
     let text = folder.rejects("make new MODULE=mine");
