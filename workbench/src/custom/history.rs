@@ -5,7 +5,7 @@ use std::fmt::{self, Debug};
 use std::hash::Hash;
 use std::time::Duration;
 
-use world::checker::linearizability::{Call, CallKind};
+use world::checker::linearizability::{Call, CallKind, default_step_limit};
 use world::names::NodeNames;
 use world::record::history::{self as record, Failure, Kind, Process};
 use world::record::judgement::{Objection, ObjectionKind};
@@ -98,7 +98,7 @@ impl<W: Workload> History<W> {
     pub(super) fn new(
         history: &record::History,
         nodes: &NodeNames,
-        max_search_steps: u64,
+        max_search_steps: Option<u64>,
     ) -> serde_json::Result<History<W>> {
         let mut operations = vec![];
         for (index, (operation, invoked, completed)) in history.pairs().enumerate() {
@@ -124,6 +124,7 @@ impl<W: Workload> History<W> {
                 call: Call::new(invoked.index, ended.map(|event| event.index), CallKind::Opaque),
             });
         }
+        let max_search_steps = max_search_steps.unwrap_or(default_step_limit(operations.len()));
         Ok(History { operations, max_search_steps })
     }
 

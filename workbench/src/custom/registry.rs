@@ -42,7 +42,7 @@ struct Code {
     of_type: TypeId,
     operations: &'static [&'static str],
     session: fn() -> Box<dyn Session>,
-    judge: fn(&record::History, &NodeNames, u64) -> Option<Objection>,
+    judge: fn(&record::History, &NodeNames, Option<u64>) -> Option<Objection>,
 }
 
 /// Makes `W` available as a value of `--workload`. Panics if its name or its request type is unusable.
@@ -114,7 +114,7 @@ pub fn intern(name: &str) -> &'static str {
 fn judge<W: Workload>(
     history: &record::History,
     nodes: &NodeNames,
-    max_steps: u64,
+    max_steps: Option<u64>,
 ) -> Option<Objection> {
     let check = || {
         let history = History::new(&without_probes(history), nodes, max_steps);
@@ -186,7 +186,7 @@ impl CustomWorkload for KnownWorkload {
         nodes: &NodeNames,
         flags: &WorkloadOptions,
     ) -> Option<Objection> {
-        (self.code.as_ref()?.judge)(history, nodes, flags.max_search_steps())
+        (self.code.as_ref()?.judge)(history, nodes, flags.max_search_steps)
     }
 }
 
