@@ -40,6 +40,9 @@ txn-6b       = -w txn-rw-register --time-limit 20 --rate 1000 --concurrency 2n -
 txn-6b_targets = --strict --max-staleness 2000 --final-reads --max-writes-per-key 4
 txn-6c       = -w txn-rw-register --time-limit 20 --rate 1000 --concurrency 2n --node-count 2 --consistency-models read-committed --availability total --nemesis partition
 txn-6c_targets = --strict --max-staleness 2000 --final-reads --max-writes-per-key 4
+# This stage defines its own workload, in workload.rs, so Maelstrom can't run it.
+causal-broadcast = -w causal-broadcast --node-count 5 --time-limit 10 --rate 10 --latency 50 --latency-dist exponential --nemesis partition --nemesis-interval 2
+causal-broadcast_targets = --availability total
 # Nodes that crash. A client of a dead node waits for 5 s, so it takes many to keep the others busy.
 ids-restart  = -w unique-ids --node-count 3 --concurrency 100n --time-limit 20 --rate 100 --nemesis partition,kill,pause --nemesis-interval 0.5
 ids-restart_targets = --availability total --excuse-outages --must-serve every-node
@@ -87,11 +90,9 @@ commit-record_targets = --latency-dist spiky --loss 0.0005 --availability total 
 # The skew is small, so that a lock may still expire by the wall clock.
 percolator   = -w txn-list-append --node-count 5 --concurrency 120n --time-limit 8 --rate 100 --latency 10 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.4 --consistency-models strong-snapshot-isolation
 percolator_targets = --latency-dist spiky --loss 0.001 --clock-skew 100 --availability total --excuse-outages --read-fraction 0.5 --final-reads --one-final-reader --recovery-time 1 --max-key-share 75 --max-msgs-per-op 26 --must-serve every-node
-# Each of these two stages defines its own workload, in workload.rs, so Maelstrom can't run them.
+# This stage defines its own workload too.
 lock         = -w lock --node-count 3 --time-limit 10 --rate 10 --latency 10 --nemesis pause --nemesis-interval 2
 lock_targets = --must-serve every-node
-causal-broadcast = -w causal-broadcast --node-count 5 --time-limit 10 --rate 10 --latency 50 --latency-dist exponential --nemesis partition --nemesis-interval 2
-causal-broadcast_targets = --availability total
 # A key-value store, as in Maelstrom's Raft guide. Maelstrom needs a number of clients that it can divide among keys.
 lin-kv       = -w lin-kv --node-count 3 --concurrency 2n --time-limit 20 --rate 50 --nemesis partition
 lin-kv_targets = --must-serve cluster

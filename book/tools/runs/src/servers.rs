@@ -24,6 +24,7 @@ pub static STAGES: &[Named] = &[
     ("txn-6a", Program::of::<stage_txn_6a::Server>),
     ("txn-6b", Program::of::<stage_txn_6b::Server>),
     ("txn-6c", Program::of::<stage_txn_6c::Server>),
+    ("causal-broadcast", Program::of::<stage_causal_broadcast::Server>),
     ("ids-restart", Program::of::<stage_ids_restart::Server>),
     ("broadcast-restart", Program::of::<stage_broadcast_restart::Server>),
     ("quorum", Program::of::<stage_quorum::Server>),
@@ -40,7 +41,6 @@ pub static STAGES: &[Named] = &[
     ("commit-record", Program::of::<stage_commit_record::Server>),
     ("percolator", Program::of::<stage_percolator::Server>),
     ("lock", Program::of::<stage_lock::Server>),
-    ("causal-broadcast", Program::of::<stage_causal_broadcast::Server>),
 ];
 
 /// The solutions in `book/solutions`.

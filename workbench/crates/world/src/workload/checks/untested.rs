@@ -53,7 +53,7 @@ fn disks(history: &History) -> Option<String> {
         .is_some_and(|(_, sizes)| sizes.disks.values().all(|size| *size == 0));
     let has_no_writes = DiskWrites::find(history).is_some_and(|(_, writes)| !writes.are_disks_used);
     (has_no_size || has_no_writes).then(|| {
-        "the use of disks, which are empty: save the state in the node's working directory".into()
+        "the use of disks, which are empty: save the state with node.disk(), or in $WORKBENCH_DISK".into()
     })
 }
 
