@@ -97,11 +97,11 @@ fn empty_disks_leave_the_verdict_unknown() {
 
 #[test]
 fn a_cluster_that_stops_for_good_does_not_pass_a_long_downtime_limit() {
-    // The measurement lasts from 4 s to 6 s, so the gap stays within the limit.
+    // The measurement lasts from 6 s to 8 s, so the gap stays within the limit.
     let started = std::sync::OnceLock::new();
     let stops = Program::of::<InLinKv<true>>().filtered(move |message, _| {
         let age = started.get_or_init(tokio::time::Instant::now).elapsed();
-        (age.as_millis() < 4_300).then_some(message)
+        (age.as_millis() < 6_300).then_some(message)
     });
     let flags =
         "-w txn-list-append --node-count 3 --time-limit 0.01 --liveness 2 --max-downtime 1900";

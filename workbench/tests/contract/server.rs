@@ -54,6 +54,8 @@ pub enum Bug {
     SavesOnReads,
     /// Campaigns while no peer replies, and rejects requests while a peer campaigns.
     DisruptsPeers,
+    /// The node n1 supports no request.
+    RejectsAtOneNode,
     SendsTooMuch,
     SendsToNobody,
     RepliesUnasked,
@@ -105,6 +107,10 @@ impl<const IS_WRONG: bool> Handler for Server<IS_WRONG> {
             fs::write(node.id(), process::id().to_string()).expect("a file");
         }
         node.log("\u{1b}[32mready\u{1b}[0m");
+        // The checks of disks have nothing to judge unless the correct server uses its disk too.
+        if bug.is_none() && matches!(subject.bug, Bug::NeverCompacts | Bug::SavesOnReads) {
+            node.disk().save(&node.id()).expect("a disk");
+        }
         if bug == Some(Bug::DisruptsPeers) {
             node.spawn(campaign_while_alone(node.clone()));
         }
@@ -243,6 +249,9 @@ impl<const IS_WRONG: bool> Server<IS_WRONG> {
                 if self.memory.lock().campaign.is_some_and(|at| at.elapsed() < 2 * TIMEOUT) =>
             {
                 return unavailable();
+            }
+            Bug::RejectsAtOneNode if node.id() == "n1" => {
+                return Err(Error::new(ErrorCode::NotSupported, "not here"));
             }
             Bug::SendsTooMuch => (0..20).for_each(|_| send_to_peers(&ping)),
             Bug::CallsAService => {

@@ -114,6 +114,8 @@ pub const SUBJECTS: &[Subject] = &[
     subject("never_ok", "g-set", Bug::RejectsAdditions, Invalid(&["never-ok"])),
     subject("availability", "unique-ids", Bug::RejectsEveryOther, Invalid(&["failures"])).flags("--availability 0.7"),
     subject("liveness", "unique-ids", Bug::NeedsAllNodes, Invalid(&["no-progress"])).flags("--liveness 2"),
+    subject("serving", "unique-ids", Bug::RejectsAtOneNode, Invalid(&["not-serving"])).flags("--must-serve every-node"),
+    subject("untested", "g-counter", Bug::RejectsAtOneNode, Warning("untested")),
     subject("disk", "txn-list-append", Bug::NeverCompacts, Invalid(&["disk-overhead"])).flags("--liveness 2 --max-disk-overhead 150"),
     subject("reads", "lin-kv", Bug::SavesOnReads, Invalid(&["writes-on-read"]))
         .flags("--concurrency 2n --read-fraction 0.5 --liveness 2 --write-free-reads"),

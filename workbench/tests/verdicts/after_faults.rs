@@ -11,8 +11,8 @@ use workbench::options::Options;
 use world::plan::scenario::{Scenario, ScenarioFile};
 
 use crate::known_bad::broadcast::{DropsEveryTenthValue, Flawless, Server as Broadcast};
-use crate::known_bad::logs::in_memory::{ForgetsOtherKeys, InMemory};
-use crate::known_bad::protocol::{an_error_now_and_then, changes};
+use crate::known_bad::logs::at_service::{Compares, Lists};
+use crate::known_bad::protocol::{an_error_the_second_time, changes};
 use crate::known_bad::steady_state::{Disrupts, KeepsEveryResult, Logged, LogsReads};
 use crate::known_bad::transactions::at_service::InLinKv;
 use crate::known_bad::transactions::one_node::{OneNode, Serial};
@@ -46,13 +46,13 @@ fn violations() -> Vec<(&'static str, &'static str, Program, &'static str)> {
     const LISTS: &str = "-w txn-list-append";
     const LIVE_LISTS: &str = "-w txn-list-append --liveness 2";
     let flawless = Program::of::<Broadcast<Flawless>>;
-    let unreliable = || changes::<Broadcast<Flawless>>("read_ok", an_error_now_and_then);
+    let unreliable = || changes::<Broadcast<Flawless>>("read_ok", an_error_the_second_time);
     let unreplicated = Program::of::<OneNode<Serial>>;
     let one_key = Program::of::<InLinKv<true>>;
-    let (drops, forgets) = (
-        Program::of::<Broadcast<DropsEveryTenthValue>>(),
-        Program::of::<InMemory<ForgetsOtherKeys>>(),
-    );
+    let drops = Program::of::<Broadcast<DropsEveryTenthValue>>();
+    let forgets = answering(Program::of::<Lists<Compares>>(), |_, request| {
+        (request["type"] == "commit_offsets").then(|| json!({"type": "commit_offsets_ok"}))
+    });
     let (logs_reads, disrupts) =
         (Program::of::<Logged<LogsReads>>(), Program::of::<Logged<Disrupts>>());
     let never_compacts = Program::of::<Logged<KeepsEveryResult>>();
@@ -74,7 +74,7 @@ fn violations() -> Vec<(&'static str, &'static str, Program, &'static str)> {
         ("max-key-share 75", LISTS, one_key(), "hot-key-share"),
         ("max-staleness 100", REGISTERS, unreplicated(), "missing-write"),
         ("final-reads", REGISTERS, unreplicated(), "diverged"),
-        ("committed-offsets", "-w kafka", forgets, "forgotten-commit"),
+        ("committed-offsets", "-w kafka --rate 200", forgets, "forgotten-commit"),
     ]
 }
 
@@ -99,7 +99,7 @@ fn rejects_at_n1(server: Program) -> Program {
 /// A run of `flags` whose operations start after the steps `fault`.
 fn after(fault: &str, flags: &str) -> Options {
     let options: Options =
-        format!("{flags} --node-count 4 --rate 60 --time-limit 2").parse().unwrap();
+        format!("--node-count 4 --rate 60 --time-limit 2 {flags}").parse().unwrap();
     let steps = options.whole_plan(1).unwrap().timeline().into_iter();
     let later = steps.filter_map(|step| step.retimed(|time| time + FIRST_OPERATION));
     let text = options.render_scenario(&Scenario::from_timeline(later), 1);

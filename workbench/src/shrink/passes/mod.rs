@@ -138,16 +138,20 @@ mod tests {
     use super::*;
     use crate::options::Options;
     use crate::shrink::failure::FailureKind;
-    use crate::shrink::simulator::Simulator;
+    use crate::shrink::simulator::{Simulator, attempt};
 
     #[test]
     fn a_search_is_cut_short_if_its_cycles_or_its_work_run_out() {
         let silent = Program::new(|_inbox, _outbox, _seed| std::future::pending());
         let options: Options = "-w echo --node-count 3 --time-limit 5".parse().unwrap();
         let case = Case { scenario: options.whole_plan(1).unwrap(), options, seed: 1 };
+        let Attempt::Failed(_, exception, _) = attempt(&silent, &case, &[], &mut 0) else {
+            panic!("a silent node fails")
+        };
         let is_complete = |cycles, max_work| {
             let mut should_continue = |_: &Case, _, _| true;
-            let judge = Simulator::new(&silent, max_work, usize::MAX, &mut should_continue);
+            let mut judge = Simulator::new(&silent, max_work, usize::MAX, &mut should_continue);
+            judge.exception.clone_from(&exception);
             let mut search = Search::new(judge, case.clone(), FailureKind::NodeFailed);
             search.refine(cycles).is_ok()
         };

@@ -68,8 +68,8 @@ fn make_test_all_omits_readers_stages_and_builds_unit_tests_only_for_stages_that
     let common = "common --tests --config .cargo/unoptimised.toml";
     assert_eq!(calls(&folder), format!("{common}; {after_common}"));
     folder.shell("make test-rest").succeeds();
-    let slow =
-        "verdict-tests --test all -- table::every_invalid_run requirements::a_sweep storms::";
+    let slow = "verdict-tests --test all -- after_faults::every_check_finds \
+        table::every_invalid_run requirements::a_sweep storms::";
     assert_eq!(calls(&folder), format!("{slow}; {after_common}"));
 }
 
