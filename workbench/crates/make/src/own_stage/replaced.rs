@@ -5,7 +5,6 @@
 //! a list of the stages' files. If a file differs from its entry, but is older than the list, we update the file's time.
 
 use std::collections::BTreeSet;
-use std::env;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
@@ -18,8 +17,9 @@ use crate::workspace::{WORKLOAD_FILE, Workspace};
 /// Errors are ignored, because cargo reports any file that it can't read.
 #[expect(clippy::disallowed_types, reason = "a file's time is real")]
 pub fn touch_replaced_files(workspace: &Workspace) {
-    let target = env::var_os("CARGO_TARGET_DIR").unwrap_or("target".into());
-    let list = workspace.root().join(target).join("make/sources");
+    // Workspaces can share a `CARGO_TARGET_DIR`. With a shared list, they would keep touching each other's files.
+    let folder = workspace.root().join("target/make");
+    let list = folder.join("sources");
     let (text, listed_at) = (fs::read_to_string(&list).unwrap_or_default(), modified(&list));
     let known: BTreeSet<&str> = text.lines().collect();
     let mut entries = String::new();
@@ -32,7 +32,7 @@ pub fn touch_replaced_files(workspace: &Workspace) {
         entries.extend(entry(&path).map(|entry| entry + "\n"));
     }
     if entries != text {
-        let _ = fs::write(list, entries);
+        let _ = fs::create_dir_all(folder).and_then(|()| fs::write(list, entries));
     }
 }
 

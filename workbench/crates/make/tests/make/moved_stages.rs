@@ -58,3 +58,20 @@ fn a_source_file_that_an_older_one_replaces_becomes_newer_than_the_last_build() 
     let newer = "mv old.rs first/src/lib.rs && make run MODULE=first 2>&- && find first/src -name '*.rs' -newer built";
     assert_eq!(folder.shell(newer).succeeds(), "first/src/lib.rs\n");
 }
+
+#[test]
+fn workspaces_that_share_a_target_folder_do_not_touch_each_others_files() {
+    let (one, other) = (with_two_stages(), with_two_stages());
+    let run = format!(
+        "CARGO_TARGET_DIR='{}/shared' make run MODULE=first 2>&-",
+        one.workspace().root().display()
+    );
+    one.shell("touch -t 200001010000 first/src/*.rs && touch -t 201001010000 built").succeeds();
+    one.shell(&run).succeeds();
+    one.shell("touch -t 200001010000 first/src/*.rs").succeeds();
+    other.shell(&run).succeeds();
+    assert_eq!(
+        one.shell(&format!("{run} && find first/src -name '*.rs' -newer built")).succeeds(),
+        ""
+    );
+}
