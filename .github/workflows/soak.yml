@@ -50,3 +50,15 @@ jobs:
       - uses: actions/checkout@v6
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: make soak SEEDS=1000
+
+  # Otherwise, only a release would notice that the archive is broken.
+  archive:
+    runs-on: ubuntu-24.04
+    container: rust:bookworm
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: make dist
+      - run: .ci/archive target/dist/*.tar.gz

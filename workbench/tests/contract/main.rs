@@ -6,7 +6,7 @@
 //! user would, and then runs each command that the output suggests.
 //!
 //! ```sh
-//! cargo test -p workbench --test contract                             # a sample that covers every pair of values
+//! cargo test -p workbench --test contract                             # a sample
 //! cargo test -p workbench --test contract -- --include-ignored keys:: # every combination of one subject
 //! ```
 //!

@@ -142,7 +142,21 @@ impl Case {
         }
         let values = self.values();
         let dimensions = (0..4).flat_map(|second| (0..second).map(move |first| (first, second)));
-        dimensions.map(|(i, j)| (i, j, format!("{} {}", values[i], values[j]))).collect()
+        let required =
+            dimensions.filter(|&(first, second)| first > 0 || self.is_sampled_with(second));
+        required.map(|(i, j)| (i, j, format!("{} {}", values[i], values[j]))).collect()
+    }
+
+    /// Whether the sample must pair the subject with this case's value in `dimension`. There are many subjects, so each
+    /// gets the first value of a dimension, and every other one of the rest. Neighbouring subjects get opposite halves.
+    fn is_sampled_with(&self, dimension: usize) -> bool {
+        let subject = SUBJECTS.iter().position(|subject| subject.name == self.subject.name);
+        let value = match dimension {
+            1 => COMMANDS.iter().position(|command| *command == self.command),
+            2 => HOSTS.iter().position(|host| *host == self.host),
+            _ => VARIATIONS.iter().position(|variation| *variation == self.variation),
+        };
+        subject.zip(value).is_some_and(|(subject, value)| value == 0 || (subject + value) % 2 == 0)
     }
 
     /// Roughly how long the case takes. Real processes are slow, especially in a search.
@@ -180,7 +194,7 @@ pub fn all_cases() -> Vec<Case> {
     cases
 }
 
-/// The indexes of some `cases` that together cover every pair of values. Repeatedly takes the case that adds the most
+/// The indexes of some `cases` that together cover all their [`Case::pairs`]. Repeatedly takes the case that adds the most
 /// pairs for its cost.
 pub fn pairwise_sample(cases: &[Case]) -> BTreeSet<usize> {
     let pairs: Vec<_> = cases.iter().map(Case::pairs).collect();
