@@ -2,6 +2,7 @@
 
 mod any_bytes;
 mod architecture;
+mod capacity;
 mod checks;
 mod churn;
 mod claims;

@@ -11,6 +11,7 @@ use serde::de::{self, DeserializeOwned};
 use serde_json::Value as Json;
 use world::record::history::Value;
 use world::workload::Request;
+use world::workload::custom::ANSWERED_BY;
 
 /// The names of an enum's variants. Empty unless the enum has `#[serde(tag = "type")]`.
 ///
@@ -70,6 +71,11 @@ pub fn decode_request<T: DeserializeOwned>(
 
 pub fn decode_response<T: DeserializeOwned>(result: &Value) -> serde_json::Result<T> {
     match result {
+        Value::Json(Json::Object(fields)) if fields.contains_key(ANSWERED_BY) => {
+            let mut fields = fields.clone();
+            fields.remove(ANSWERED_BY);
+            serde_json::from_value(Json::Object(fields))
+        }
         Value::Json(json) => T::deserialize(json),
         other => serde_json::from_str(&other.to_string()),
     }

@@ -1,140 +1,73 @@
-//! Generates a custom workload's operations, sends them, and parses the replies.
+//! The handle with which [`Workload::invoke`] sends requests.
 
-use std::collections::BTreeMap;
-use std::marker::PhantomData;
+use std::cell::RefCell;
+use std::future::poll_fn;
+use std::rc::Rc;
+use std::task::Poll;
+use std::time::Duration;
 
-use rand::rngs::StdRng;
-use serde_json::{Map, Value as Json};
-use world::json::fields::{Fields, without_place};
-use world::random;
-use world::record::history::{Event, History, Value};
-use world::time::Time;
-use world::workload::{Client, ClientStep, FinalOperations, MalformedReply, Request, Session};
+use super::bodies::encode_request;
+use super::{Outcome, Workload};
 
-use super::bodies::{body, decode_request, encode_request, variants_of};
-use super::final_requests::FinalRequests;
-use super::{Random, Workload, replies};
+/// Longer timeouts and backoffs are cut to this length, so that every operation ends.
+const MAX_WAIT: Duration = Duration::from_secs(60);
 
-/// A *probe* is a request that checks liveness. Probes are numbered from here, so that their numbers don't collide with
-/// the numbers of ordinary requests.
-const FIRST_PROBE: u64 = 1_000_000_000;
-
-/// The probes of the serving check are numbered from here, so that they don't collide with the other probes either.
-const FIRST_SERVING_PROBE: u64 = FIRST_PROBE + 1_000_000;
-
-/// To find out which kinds of request a workload has, we generate this many sample requests.
-const PROBE_CANDIDATES: u64 = 100;
-
-pub struct CustomSession<W> {
-    generated: u64,
-    workload: PhantomData<W>,
+/// A client during one operation. See [`Workload::invoke`].
+pub struct Client<W: Workload> {
+    pub(super) nodes: Rc<[String]>,
+    pub(super) node: usize,
+    pub(super) retries: u32,
+    pub(super) mailbox: Rc<RefCell<Mailbox<W>>>,
 }
 
-impl<W: Workload> CustomSession<W> {
-    pub fn boxed() -> Box<dyn Session> {
-        Box::new(CustomSession::<W> { generated: 0, workload: PhantomData })
-    }
+/// What `invoke` and the workbench pass to each other.
+pub(super) struct Mailbox<W: Workload> {
+    /// The request that `invoke` wants to send, with its receiver and its timeout.
+    pub request: Option<(String, world::workload::Request, Duration)>,
+    pub outcome: Option<Outcome<W::Response>>,
+    pub backoff: Duration,
+    pub has_given_up: bool,
 }
 
-impl<W: Workload> Session for CustomSession<W> {
-    fn next(&mut self, _at: Time, rng: &mut StdRng) -> Request {
-        self.generated += 1;
-        encode_request(&W::generate(self.generated, &mut Random(rng)))
+impl<W: Workload> Client<W> {
+    /// The node to which the plan has assigned this operation.
+    pub fn node(&self) -> &str {
+        &self.nodes[self.node]
     }
 
-    fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String> {
-        let advice = "as in value = { field = 1 }";
-        if value.is_some_and(|value| !value.is_object()) {
-            return Err(format!("the value of {f} must be a table of its fields, {advice}"));
-        }
-        let request = decode_request::<W::Request>(f, value).map_err(|error| {
-            format!("the value of {f} is invalid: {error}. Give its fields {advice}")
-        })?;
-        let mut given = value.and_then(Json::as_object).into_iter().flat_map(Map::keys);
-        match given.find(|name| !has_field::<W>(f, value, name)) {
-            Some(name) => Err(format!("{f} has no field `{name}`")),
-            None => Ok(encode_request(&request)),
-        }
+    /// The names of all nodes.
+    pub fn nodes(&self) -> &[String] {
+        &self.nodes
     }
 
-    /// Cycles through the workload's kinds of request as `turn` increases.
-    fn probe(&self, _main_phase: &History, number: usize, turn: usize) -> Option<Request> {
-        let rng = &mut random::generator(number as u64, "probes");
-        sample::<W>(FIRST_PROBE + number as u64, rng).values().cycle().nth(turn).cloned()
+    /// How often the run's flags allow a request to be resent after a timeout (`--retries`).
+    pub fn retries(&self) -> u32 {
+        self.retries
     }
 
-    /// The kinds are in the order of their declaration, in which an `acquire` usually precedes its `release`.
-    fn probe_of_each_kind(&self, _history: &History, number: usize) -> Vec<Request> {
-        let kinds = variants_of::<W::Request>();
-        let first = FIRST_SERVING_PROBE + (number * kinds.len()) as u64;
-        let rng = &mut random::generator(first, "serving probes");
-        let probe = |(number, f)| sample::<W>(number, rng).remove(f);
-        (first..).zip(kinds).filter_map(probe).collect()
+    /// Sends `request` to `node`, and waits for the reply, at most a minute. A later reply is ignored.
+    ///
+    /// The operation fails at once if there is no such node, or if it has already made 1,000 attempts.
+    pub async fn rpc(
+        &mut self,
+        node: &str,
+        request: &W::Request,
+        timeout: Duration,
+    ) -> Outcome<W::Response> {
+        let request = (node.to_owned(), encode_request(request), timeout.min(MAX_WAIT));
+        self.mailbox.borrow_mut().request = Some(request);
+        poll_fn(|_| self.mailbox.borrow_mut().outcome.take().map_or(Poll::Pending, Poll::Ready))
+            .await
     }
 
-    fn is_success(&self, completion: &Event) -> bool {
-        match (&completion.failure, &completion.value) {
-            (None, Value::Json(response)) => replies::is_success::<W>(completion.f, response),
-            _ => false,
-        }
+    /// Delays the next request by this time, at most a minute.
+    pub fn back_off(&mut self, time: Duration) {
+        self.mailbox.borrow_mut().backoff = time.min(MAX_WAIT);
     }
 
-    fn client(&self) -> Box<dyn Client> {
-        Box::new(CustomClient::<W> { responses: vec![] })
-    }
-
-    fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {
-        W::final_request(None)?;
-        Some(Box::new(FinalRequests::<W>::new()))
-    }
-}
-
-/// One request with this `number` of each kind that the workload generates.
-fn sample<W: Workload>(number: u64, rng: &mut StdRng) -> BTreeMap<&'static str, Request> {
-    let candidates =
-        (0..PROBE_CANDIDATES).map(|_| encode_request(&W::generate(number, &mut Random(rng))));
-    candidates.map(|request| (request.f, request)).collect()
-}
-
-/// Whether the valid request `f` with this `value` has a field called `name`. Serde ignores unknown fields, and may omit
-/// known ones when it serialises. So put an unusual value into the field, and see whether that makes any difference.
-fn has_field<W: Workload>(f: &str, value: Option<&Json>, name: &str) -> bool {
-    let encoded =
-        |value| decode_request::<W::Request>(f, value).ok().map(|all| encode_request(&all));
-    let mut changed = value.cloned().unwrap_or_default();
-    changed[name] = serde_json::json!([{ "unusual": name }]);
-    encoded(Some(&changed)) != encoded(value)
-}
-
-struct CustomClient<W: Workload> {
-    responses: Vec<W::Response>,
-}
-
-impl<W: Workload> Client for CustomClient<W> {
-    fn prepare(&mut self, planned: &mut Request) {
-        let request = decode_request(planned.f, planned.value.as_ref());
-        let mut request = request.expect("a workload's request must deserialise from its own JSON");
-        W::prepare(&mut request, &self.responses);
-        *planned = encode_request(&request);
-    }
-
-    fn ask(&mut self, request: &Request) -> ClientStep {
-        ClientStep::Send(body(request.f, request.value.as_ref()))
-    }
-
-    fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, MalformedReply> {
-        let mut fields = Map::new();
-        for (name, value) in
-            reply.iter().filter(|(name, _)| !matches!(*name, "msg_id" | "in_reply_to"))
-        {
-            let value = value.get().parse().map_err(|error| {
-                let why = format!(": {}", without_place(&error));
-                MalformedReply::new(format!("\"{name}\" is invalid"), why)
-            })?;
-            fields.insert(name.to_owned(), value);
-        }
-        let response = Json::Object(fields);
-        self.responses.push(replies::parse::<W>(request.f, &response)?);
-        Ok(ClientStep::Done(Value::Json(response)))
+    /// Makes the operation end as a timeout, instead of with its last reply. Call this if that reply is no result, such
+    /// as a redirect. The operation counts as failed, unless one of its attempts has an unknown outcome.
+    pub fn give_up(&mut self) {
+        self.mailbox.borrow_mut().has_given_up = true;
     }
 }

@@ -1,12 +1,17 @@
 //! The trait that a user implements.
 
+use std::time::Duration;
+
 use rand::RngExt;
 use rand::distr::uniform::{SampleRange, SampleUniform};
 use rand::rngs::StdRng;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{History, Violation};
+use super::{Client, History, Outcome, Violation};
+
+/// How long a client waits for a reply by default, as in Maelstrom.
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A workload: the requests that clients send, and the check that the history must pass.
 ///
@@ -37,6 +42,29 @@ pub trait Workload: Sized + 'static {
         let _ = (request, earlier);
     }
 
+    /// Executes one operation, as a client library would: chooses a node, follows redirects and retries. All attempts
+    /// are one operation in the history. It ends like its last attempt, except that its outcome is unknown if an
+    /// earlier attempt may have taken effect and the last one did not succeed.
+    ///
+    /// By default, this sends the request to the client's own node, and resends it as often as `--retries` allows.
+    /// Implement it as an `async fn` that awaits only the methods of `client`.
+    fn invoke(client: &mut Client<Self>, request: &Self::Request) -> impl Future<Output = ()> {
+        async move {
+            let node = client.node().to_owned();
+            for _ in 0..=client.retries() {
+                if !matches!(client.rpc(&node, request, TIMEOUT).await, Outcome::Unknown) {
+                    return;
+                }
+            }
+        }
+    }
+
+    /// A fixed list of final requests, such as a read of each key. Every client sends them all, before the requests
+    /// from [`final_request`](Self::final_request), and retries them in the same way.
+    fn final_requests() -> Vec<Self::Request> {
+        vec![]
+    }
+
     /// The next request of the final phase. This phase starts after the faults, once the nodes have had ten seconds to
     /// recover. `last` is the response to the client's previous request in this phase. A client stops when this
     /// function returns `None`, or after 1,000 requests. It retries a request that fails, and gives up after five attempts
@@ -52,16 +80,29 @@ pub trait Workload: Sized + 'static {
 
 /// A random number generator that is derived from the run's seed.
 #[derive(Debug)]
-pub struct Random<'a>(pub(super) &'a mut StdRng);
+pub struct Random<'a> {
+    pub(super) rng: &'a mut StdRng,
+    pub(super) nodes: &'a [String],
+}
 
 impl Random<'_> {
     /// A uniformly distributed number, as in `random.range(1..=6)`. Panics if the range is empty.
     pub fn range<T: SampleUniform>(&mut self, range: impl SampleRange<T>) -> T {
-        self.0.random_range(range)
+        self.rng.random_range(range)
     }
 
     /// Returns true with this probability, from 0 to 1.
     pub fn chance(&mut self, probability: f64) -> bool {
-        self.0.random::<f64>() < probability
+        self.rng.random::<f64>() < probability
+    }
+
+    /// The names of the run's nodes.
+    pub fn nodes(&self) -> &[String] {
+        self.nodes
+    }
+
+    /// The name of a random node. When the shrinker renames or removes nodes, it updates such names in the requests.
+    pub fn node(&mut self) -> String {
+        self.nodes[self.range(0..self.nodes.len())].clone()
     }
 }

@@ -14,7 +14,7 @@ use world::workload::{FinalOperations, Request};
 use super::Workload;
 use super::bodies::{decode_response, encode_request};
 
-const MAX_REQUESTS: u32 = 1_000;
+const MAX_REQUESTS: usize = 1_000;
 const MAX_ATTEMPTS: u32 = 5;
 
 /// After its nth failure in a row, a client waits for up to n times this long.
@@ -22,18 +22,21 @@ const BACKOFF: Duration = Duration::from_secs(1);
 
 pub struct FinalRequests<W: Workload> {
     workers: BTreeMap<usize, FinalProgress<W::Response>>,
+    /// The requests from `Workload::final_requests`.
+    listed: Vec<Request>,
 }
 
 struct FinalProgress<Response> {
     last: Option<Response>,
-    responses: u32,
+    responses: usize,
     /// How many attempts have failed since any client last got a response.
     failures: u32,
 }
 
 impl<W: Workload> FinalRequests<W> {
     pub fn new() -> FinalRequests<W> {
-        FinalRequests { workers: BTreeMap::new() }
+        let listed = W::final_requests().iter().map(encode_request).collect();
+        FinalRequests { workers: BTreeMap::new(), listed }
     }
 }
 
@@ -51,19 +54,25 @@ impl<W: Workload> FinalOperations for FinalRequests<W> {
         let progress = self.workers.entry(worker).or_insert(start);
         match last {
             Some(Event { kind: Kind::Ok, value, .. }) => {
-                progress.last = decode_response(value).ok();
+                let is_listed = progress.responses < self.listed.len();
+                progress.last = decode_response(value).ok().filter(|_| !is_listed);
                 progress.responses += 1;
             }
             Some(_) => progress.failures += 1,
             None => {}
         }
-        if progress.responses == MAX_REQUESTS || progress.failures == MAX_ATTEMPTS {
+        if progress.responses == self.listed.len() + MAX_REQUESTS
+            || progress.failures == MAX_ATTEMPTS
+        {
             return None;
         }
-        let request = W::final_request(progress.last.as_ref())?;
+        let request = match self.listed.get(progress.responses) {
+            Some(request) => request.clone(),
+            None => encode_request(&W::final_request(progress.last.as_ref())?),
+        };
         // Without jitter, requests that have conflicted would conflict again.
         let millis = (BACKOFF * progress.failures).as_millis() as u64;
         let backoff = Duration::from_millis(rng.random_range(millis / 2..=millis));
-        Some((backoff, encode_request(&request)))
+        Some((backoff, request))
     }
 }

@@ -5,11 +5,14 @@ use std::fmt::{self, Debug};
 use std::hash::Hash;
 use std::time::Duration;
 
+use common::ErrorCode;
+use serde::Deserialize;
 use world::checker::linearizability::{Call, CallKind, default_step_limit};
 use world::names::NodeNames;
-use world::record::history::{self as record, Failure, Kind, Process};
+use world::record::history::{self as record, Event, Failure, Kind, Process, Value};
 use world::record::judgement::{Objection, ObjectionKind};
 use world::time::Time;
+use world::workload::custom::ANSWERED_BY;
 
 use super::Workload;
 use super::bodies::{decode_request, decode_response};
@@ -18,6 +21,7 @@ use super::linearizability::{FurthestOrder, SearchResult, search};
 /// Every operation of a run.
 pub struct History<W: Workload> {
     operations: Vec<Operation<W>>,
+    nodes: Vec<String>,
     max_search_steps: u64,
 }
 
@@ -28,15 +32,17 @@ pub struct Operation<W: Workload> {
     pub request: W::Request,
     /// How the operation ended.
     pub outcome: Outcome<W::Response>,
-    /// The node that received the request.
+    /// The node that received the request. If there were several attempts, it received the first one.
     pub node: String,
-    /// The client's number. A client runs one operation at a time, and always talks to the same node.
+    /// The node that sent the response, if there is one.
+    pub answered_by: Option<String>,
+    /// The client's number. A client runs one operation at a time. By default, it always talks to the same node.
     pub client: u64,
     /// When the request was sent. Times can be equal, so use [`precedes`](Self::precedes) to order two operations.
     pub start: Duration,
     /// When the response or the definite error arrived. `None` if the outcome is unknown.
     pub end: Option<Duration>,
-    /// Whether the request came from [`Workload::final_request`].
+    /// Whether the request came from [`Workload::final_requests`] or [`Workload::final_request`].
     pub is_final: bool,
     index: usize,
     call: Call,
@@ -48,8 +54,9 @@ pub struct Operation<W: Workload> {
 pub enum Outcome<Response> {
     /// The node responded.
     Ok(Response),
-    /// The node returned a definite error, so the operation had no effect.
-    Failed(common::ErrorCode),
+    /// The node returned a definite error, so the operation had no effect. If the client
+    /// [gave up](super::Client::give_up) instead, the code is `TemporarilyUnavailable`.
+    Failed(ErrorCode),
     /// The operation may have taken effect, or may do so later. The cause is a timeout, an indefinite error or a
     /// malformed reply.
     Unknown,
@@ -103,19 +110,22 @@ impl<W: Workload> History<W> {
         let mut operations = vec![];
         for (index, (operation, invoked, completed)) in history.pairs().enumerate() {
             let ended = completed.filter(|event| event.kind != Kind::Info);
-            let outcome = match ended.map(|event| (&event.failure, &event.value)) {
-                Some((None, value)) => Outcome::Ok(decode_response(value)?),
-                Some((Some(Failure::Reply { code, .. }), _)) => {
-                    Outcome::Failed(serde::Deserialize::deserialize(code)?)
+            let (node, mut answered_by) = (nodes[operation.node].to_owned(), None);
+            let outcome = match ended {
+                Some(Event { failure: Some(failure), kind, .. }) => outcome_of(*kind, failure),
+                Some(Event { value, .. }) => {
+                    answered_by = Some(other_responder(value).unwrap_or(&node).to_owned());
+                    Outcome::Ok(decode_response(value)?)
                 }
-                _ => Outcome::Unknown,
+                None => Outcome::Unknown,
             };
             let Process::Client(client) = invoked.process else { continue };
             let argument = invoked.value.json().and_then(|json| json.to_json());
             operations.push(Operation {
                 request: decode_request(invoked.f, argument.as_ref())?,
                 outcome,
-                node: nodes[operation.node].to_owned(),
+                node,
+                answered_by,
                 client,
                 start: invoked.time.since(Time::ZERO),
                 end: ended.map(|event| event.time.since(Time::ZERO)),
@@ -125,7 +135,13 @@ impl<W: Workload> History<W> {
             });
         }
         let max_search_steps = max_search_steps.unwrap_or(default_step_limit(operations.len()));
-        Ok(History { operations, max_search_steps })
+        let nodes = nodes.iter().map(str::to_owned).collect();
+        Ok(History { operations, nodes, max_search_steps })
+    }
+
+    /// The names of the run's nodes.
+    pub fn nodes(&self) -> &[String] {
+        &self.nodes
     }
 
     /// All operations, in the order in which they started.
@@ -167,6 +183,19 @@ impl<W: Workload> History<W> {
         initial: State,
         step: impl Fn(&mut State, &W::Request, Option<&W::Response>) -> bool,
     ) -> Result<(), Violation> {
+        self.check_model_with_reasons(key, initial, |state, request, response| {
+            if step(state, request, response) { Ok(()) } else { Err(String::new()) }
+        })
+    }
+
+    /// Like [`check_model_by_key`](Self::check_model_by_key), but `step` says why it rejects a response. The violation
+    /// then includes that reason. If there is only one object, pass `|_| ()` as the `key`.
+    pub fn check_model_with_reasons<Key: Ord, State: Clone + Hash + Debug>(
+        &self,
+        key: impl Fn(&W::Request) -> Key,
+        initial: State,
+        step: impl Fn(&mut State, &W::Request, Option<&W::Response>) -> Result<(), String>,
+    ) -> Result<(), Violation> {
         let mut objects = BTreeMap::<Key, Vec<&Operation<W>>>::new();
         for operation in self.operations.iter().filter(|operation| !operation.has_failed()) {
             objects.entry(key(&operation.request)).or_default().push(operation);
@@ -177,14 +206,15 @@ impl<W: Workload> History<W> {
             let step = |state: &mut State, index: usize| {
                 step(state, &operations[index].request, operations[index].response())
             };
-            match search(&calls, &initial, step, self.max_search_steps) {
+            let accepts = |state: &mut State, index| step(state, index).is_ok();
+            match search(&calls, &initial, accepts, self.max_search_steps) {
                 SearchResult::Linearizable => {}
                 SearchResult::Unfinished => unfinished = Err(self.unfinished_search()),
                 SearchResult::Stuck(FurthestOrder { evidence, state, rejected }) => {
                     let cited = evidence.iter().chain([&rejected]).map(|index| operations[*index]);
-                    return Err(
-                        cited.fold(model_violation(evidence.len(), &state), Violation::with)
-                    );
+                    let reason = step(&mut state.clone(), rejected).err().unwrap_or_default();
+                    let violation = model_violation(evidence.len(), &state, &reason);
+                    return Err(cited.fold(violation, Violation::with));
                 }
             }
         }
@@ -201,15 +231,37 @@ impl<W: Workload> History<W> {
     }
 }
 
-fn model_violation(predecessors: usize, state: &dyn Debug) -> Violation {
+/// The outcome of an operation or an attempt that ended without a response.
+pub(super) fn outcome_of<Response>(kind: Kind, failure: &Failure) -> Outcome<Response> {
+    match (kind, failure) {
+        (Kind::Fail, Failure::Reply { code, .. }) => {
+            ErrorCode::deserialize(code).map_or(Outcome::Unknown, Outcome::Failed)
+        }
+        (Kind::Fail, _) => Outcome::Failed(ErrorCode::TemporarilyUnavailable),
+        _ => Outcome::Unknown,
+    }
+}
+
+/// The node that sent this result, if that node didn't get the operation's first attempt.
+fn other_responder(result: &Value) -> Option<&str> {
+    let Value::Json(fields) = result else { return None };
+    fields[ANSWERED_BY].as_str()
+}
+
+fn model_violation(predecessors: usize, state: &dyn Debug, reason: &str) -> Violation {
     let how = match predecessors {
         0 => "nothing has changed the model's initial state",
         1 => "the first operation below leaves the model in the state",
         _ => "the operations before it leave the model in the state",
     };
+    let reason = if reason.is_empty() {
+        String::new()
+    } else {
+        format!("\nIt rejects that operation because {reason}")
+    };
     let message = format!(
         "the model rejects the last operation below in every possible order.\n\
-         In the order that gets furthest, {how} {state:?}"
+         In the order that gets furthest, {how} {state:?}{reason}"
     );
     Violation(Objection::new(ObjectionKind::ModelViolation, message))
 }

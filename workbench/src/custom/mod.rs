@@ -42,6 +42,7 @@
 //! }
 //! ```
 
+mod attempts;
 mod bodies;
 mod client;
 mod definition;
@@ -50,6 +51,8 @@ mod history;
 mod linearizability;
 pub(crate) mod registry;
 mod replies;
+mod session;
 
+pub use self::client::Client;
 pub use self::definition::{Random, Workload};
 pub use self::history::{History, Operation, Outcome, Violation};

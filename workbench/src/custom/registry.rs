@@ -25,7 +25,7 @@ use world::workload::{
 };
 
 use super::bodies::variants_of;
-use super::client::CustomSession;
+use super::session::CustomSession;
 use super::{History, Workload};
 
 static KNOWN: Mutex<BTreeMap<&str, &KnownWorkload>> = Mutex::new(BTreeMap::new());

@@ -30,6 +30,7 @@ pub fn promise(options: &Options, run: &FinishedRun) -> String {
         None => match finding {
             Finding::NEVER_OK => "Each kind of operation succeeds at least once".to_owned(),
             Finding::NOT_SERVING => "After the faults, the nodes serve clients".to_owned(),
+            Finding::OVERLOADED => "After the faults, every queue drains".to_owned(),
             Finding::FAILURES => "Enough requests succeed".to_owned(),
             Finding::MISSED_TARGETS => "The run meets its performance targets".to_owned(),
             Finding("altered-reply") => "Each reply matches its request".to_owned(),

@@ -32,6 +32,9 @@ const MIN_DOWNTIME_MILLIS: u64 = PROBE_INTERVAL.as_millis() as u64;
 /// The largest `--clock-skew`: an hour.
 const MAX_SKEW_MILLIS: u64 = 3_600_000;
 
+const MAX_CAPACITY: u32 = 1_000_000;
+const MAX_RETRIES: u32 = 100;
+
 // A scenario file may set any of these flags, except those marked `serde(skip)`. This is not a doc comment, because
 // clap would use a doc comment as the description of every command that has these flags.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize)]
@@ -74,6 +77,16 @@ pub(crate) struct AddedFlags {
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = NETWORK)]
     pub fifo: bool,
+
+    /// Let each node handle only this many messages per second. The others wait in the node's queue, which must have
+    /// drained by the end of the recovery (not in Maelstrom) [default: no limit]
+    #[arg(long, value_name = "N", value_parser = whole(1..=MAX_CAPACITY), help_heading = NETWORK)]
+    pub capacity: Option<u32>,
+
+    /// In a workload of your own, let a client resend its request this many times after a timeout. All attempts are one
+    /// operation, so the server must detect duplicates (not in Maelstrom) [default: 0]
+    #[arg(long, value_name = "N", value_parser = whole(0..=MAX_RETRIES), help_heading = FAULTS)]
+    pub retries: Option<u32>,
 
     /// Who must serve clients once the faults have ended. Each kind of operation must then succeed, and no client may
     /// give up on its final requests (not in Maelstrom) [default: none; for a workload of your own, cluster]
@@ -250,6 +263,8 @@ impl Options {
         plan.has_separate_saves = self.added().separate_saves;
         plan.initial_members = self.added().initial_members;
         plan.has_fifo_links = self.added().fifo;
+        plan.capacity = self.added().capacity;
+        plan.retries = self.added().retries.unwrap_or(0);
         plan.read_fraction = self.added().read_fraction;
         plan.max_bytes_per_op = self.added().max_bytes_per_op;
         plan.max_key_share = self.added().max_key_share;
@@ -298,6 +313,8 @@ impl Options {
             format!("--liveness is for {LIVENESS_WORKLOADS}, not for {workload}: remove the flag")
         } else if *consensus && (!self.supports_liveness() || self.built_in_workload().is_none()) {
             format!("--consensus is for {LIVENESS_WORKLOADS}, not for {workload}: remove the flag")
+        } else if self.added().retries.is_some() && self.built_in_workload().is_some() {
+            format!("--retries is for a workload of your own, not for {workload}: remove the flag")
         } else if *probe_one_node && liveness.is_none() {
             "--probe-one-node has no effect without --liveness: add --liveness 5".to_owned()
         } else if self.added().max_key_share.is_some() && self.added().no_services {

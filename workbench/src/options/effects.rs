@@ -156,6 +156,7 @@ impl Options {
         if self.added().recovery_time.is_some()
             && self.session().final_operations().is_none()
             && self.must_serve() == MustServe::None
+            && self.added().capacity.is_none()
         {
             notes.push("--recovery-time has no effect without final reads".into());
         }

@@ -5,6 +5,7 @@
 //!
 //! - A run is never longer than its challenge.
 //! - A run has more operations than its challenge only if operations cause no messages between nodes.
+//! - If the nodes have a limited capacity, the load stays that of the challenge.
 //! - Added latency ends before the recovery phase, so that a slow node can catch up.
 //! - Limits on messages, bytes, hot keys and latency apply only to seeds that run the challenge unchanged.
 
@@ -179,7 +180,7 @@ impl Options {
 
     /// Sets the main phase's length and its approximate number of operations. Flags after `--draw` keep their values.
     fn resize(&mut self, seconds: f64, operations: f64) {
-        if !self.must_answer_all() {
+        if !self.may_draw_load() {
             return;
         }
         // If the rate is fixed and low, don't shorten the run, because a short run would have hardly any operations.
@@ -194,7 +195,7 @@ impl Options {
     }
 
     fn draw_clients_and_gaps(&mut self, rng: &mut StdRng) {
-        if !self.must_answer_all() {
+        if !self.may_draw_load() {
             return;
         }
         let (factor, gaps) = (pick(&[1, 2, 4, 4], rng), pick(&[2, 4, 10], rng));
@@ -232,6 +233,10 @@ impl Options {
             Some(_) if self.nemesis.is_empty() => &FOR_VALUES,
             Some(_) => &FOR_VALUES_WITH_FAULTS,
         }
+    }
+
+    fn may_draw_load(&self) -> bool {
+        self.must_answer_all() && self.added().capacity.is_none()
     }
 
     /// Whether every request to a correct node must succeed. Only then is it safe to shorten the run. Otherwise a

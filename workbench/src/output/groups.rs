@@ -241,6 +241,7 @@ fn describe(failure: &str) -> String {
         "writes-on-read" => "reads that write to disk",
         "no-progress" => "a majority that did not answer in time",
         "not-serving" => "nodes that did not serve clients at the end",
+        "overloaded" => "an overload that did not end",
         "untested" => "a check that had nothing to judge",
         "failures" => "too many failed operations",
         "a node failed" => "a failed node",

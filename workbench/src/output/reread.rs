@@ -20,6 +20,7 @@ use world::record::holds::HOLD;
 use world::record::hottest_key::HottestKey;
 use world::record::liveness::LIVENESS;
 use world::record::membership::MEMBERSHIP;
+use world::record::queues::Queues;
 use world::record::serving::ServingRecord;
 use world::record::steady_state::{
     DiskSizes, DiskWrites, DowntimeWindow, Measurement, STEADY_STATE,
@@ -32,7 +33,7 @@ use super::upgrade;
 use crate::custom::registry::intern;
 use crate::store::Store;
 
-const NEMESIS: [&str; 18] = [
+const NEMESIS: [&str; 19] = [
     "start-partition",
     "stop-partition",
     "kill",
@@ -48,6 +49,7 @@ const NEMESIS: [&str; 18] = [
     DiskWrites::NAME,
     DowntimeWindow::NAME,
     HottestKey::NAME,
+    Queues::NAME,
     FINAL_READER,
     ServingRecord::NAME,
     SERVER_BYTES,

@@ -42,6 +42,7 @@ pub fn may_explain(delay: Delay, results: &Results) -> bool {
         Some(
             &Finding::NO_PROGRESS
                 | &Finding::NOT_SERVING
+                | &Finding::OVERLOADED
                 | &Finding::STALLED_RECONFIGURATION
                 | &Finding::DOWNTIME
         )

@@ -211,7 +211,7 @@ impl Case {
         for (from, to) in old.places().filter_map(|place| Some((place, moved(place)?))) {
             case.scenario.faults.set_duplicate_latency(to, old.duplicate_latency(from));
         }
-        case.options.nodes = nodes;
+        case.rename_nodes(nodes, |node| kept(node).unwrap_or(gone % left));
         case.options.added_mut().initial_members = initial_members;
         // `final_order` lists workers. Worker i usually belongs to node i, so workers are renumbered like nodes.
         let order = case.scenario.final_order.take();
@@ -277,8 +277,32 @@ impl Case {
                 *partition = Partition::blocking(partition.number, &nodes, partition.pairs());
             }
         }
-        case.options.nodes = nodes;
+        case.rename_nodes(nodes, |node| node);
         case
+    }
+
+    /// Sets the nodes' names. A custom workload's requests may mention nodes, so they get the new names too.
+    /// `renumbered` maps a node's old index to its new one.
+    fn rename_nodes(&mut self, nodes: NodeNames, renumbered: impl Fn(usize) -> usize) {
+        let old = std::mem::replace(&mut self.options.nodes, nodes);
+        let is_custom = self.options.built_in_workload().is_none();
+        let values = self.scenario.steps.iter_mut().filter_map(|step| match &mut step.action {
+            Action::Operation { value, .. } if is_custom => value.as_mut(),
+            _ => None,
+        });
+        let mut values: Vec<&mut Json> = values.collect();
+        while let Some(value) = values.pop() {
+            match value {
+                Json::Array(items) => values.extend(items),
+                Json::Object(fields) => values.extend(fields.values_mut()),
+                Json::String(name) => {
+                    if let Some(node) = old.place(name) {
+                        *name = self.options.nodes[renumbered(node)].to_owned();
+                    }
+                }
+                _ => {}
+            }
+        }
     }
 
     /// Turns random loss and duplication off, and adds these message faults instead.

@@ -49,7 +49,9 @@ impl FailureKind {
     /// Whether this failure would still prove a bug on a very slow network. Some failures wouldn't. For example, high
     /// latency can make even a correct server time out or stop making progress.
     pub(super) fn is_independent_of_latency(self) -> bool {
-        !self.is_statistical() && !self.is_after_faults()
+        !self.is_statistical()
+            && !self.is_after_faults()
+            && self != FailureKind::Found(Finding::OVERLOADED)
     }
 
     /// Whether the run would pass if it were checked as a scenario. Scenarios are checked more leniently than random

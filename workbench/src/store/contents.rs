@@ -8,7 +8,7 @@ use world::error::Error;
 use super::{JUDGEMENT, MEMBERSHIP, Store};
 
 /// The names of all files that the workbench writes for a run or a sweep, or that earlier versions wrote.
-pub(crate) const FILES: [&str; 26] = [
+pub(crate) const FILES: [&str; 28] = [
     "conflict.json",
     "converged.svg",
     "history.json",
@@ -21,6 +21,7 @@ pub(crate) const FILES: [&str; 26] = [
     "messages-per-second.svg",
     "messages.svg",
     "msgs-per-op.svg",
+    "queues.svg",
     "report.html",
     "results.edn",
     "results.json",
@@ -35,6 +36,7 @@ pub(crate) const FILES: [&str; 26] = [
     "summary.json",
     "sweep.json",
     "trace.json",
+    "work.svg",
 ];
 
 /// The subfolders of a run or a sweep. A sweep's `example` has the same layout as a run.

@@ -56,6 +56,8 @@ pub enum Bug {
     DisruptsPeers,
     /// The node n1 supports no request.
     RejectsAtOneNode,
+    /// Pings its peers faster than they can handle.
+    FloodsPeers,
     SendsTooMuch,
     SendsToNobody,
     RepliesUnasked,
@@ -113,6 +115,9 @@ impl<const IS_WRONG: bool> Handler for Server<IS_WRONG> {
         }
         if bug == Some(Bug::DisruptsPeers) {
             node.spawn(campaign_while_alone(node.clone()));
+        }
+        if bug == Some(Bug::FloodsPeers) {
+            node.spawn(flood(node.clone()));
         }
         Server { node, workload: subject.workload, bug, memory: Mutex::default() }
     }
@@ -304,6 +309,15 @@ async fn campaign_while_alone(node: Node) {
             if reply.is_ok() {
                 kind = "ping";
             }
+        }
+    }
+}
+
+async fn flood(node: Node) {
+    loop {
+        sleep(Duration::from_millis(100)).await;
+        for peer in node.peers().iter().cycle().take(20 * node.peers().len()) {
+            node.send(peer, &json!({"type": "ping"}));
         }
     }
 }

@@ -115,6 +115,7 @@ pub const SUBJECTS: &[Subject] = &[
     subject("availability", "unique-ids", Bug::RejectsEveryOther, Invalid(&["failures"])).flags("--availability 0.7"),
     subject("liveness", "unique-ids", Bug::NeedsAllNodes, Invalid(&["no-progress"])).flags("--liveness 2"),
     subject("serving", "unique-ids", Bug::RejectsAtOneNode, Invalid(&["not-serving"])).flags("--must-serve every-node"),
+    subject("overloaded", "echo", Bug::FloodsPeers, Invalid(&["overloaded"])).flags("--capacity 100 --recovery-time 2"),
     subject("untested", "g-counter", Bug::RejectsAtOneNode, Warning("untested")),
     subject("disk", "txn-list-append", Bug::NeverCompacts, Invalid(&["disk-overhead"])).flags("--liveness 2 --max-disk-overhead 150"),
     subject("reads", "lin-kv", Bug::SavesOnReads, Invalid(&["writes-on-read"]))

@@ -1,7 +1,10 @@
 //! Workloads that users define. The contract suite tests them with every command.
 
+mod attempts;
 mod evidence;
+mod lease;
 mod model;
+mod sessions;
 mod tickets;
 
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -23,8 +23,9 @@ use crate::results;
 /// The flags under "Checks" that only adjust another flag's check.
 const MODIFIERS: [&str; 3] = ["excuse-outages", "minority-links", "probe-one-node"];
 
-/// The flags that add a check, although `--help` lists them with their workloads.
-const OF_WORKLOADS: [&str; 3] = ["max-staleness", "final-reads", "committed-offsets"];
+/// The flags that add a check, although `--help` lists them under another heading.
+const LISTED_ELSEWHERE: [&str; 4] =
+    ["max-staleness", "final-reads", "committed-offsets", "capacity"];
 
 /// Scenario steps for each kind of fault. All have ended long before `FIRST_OPERATION`.
 const FAULTS: [&str; 7] = [
@@ -72,6 +73,7 @@ fn violations() -> Vec<(&'static str, &'static str, Program, &'static str)> {
         ("max-downtime 400 --minority-links send-only", LIVE_LISTS, disrupts, "downtime"),
         ("no-services", LISTS, one_key(), "a failed node"),
         ("max-key-share 75", LISTS, one_key(), "hot-key-share"),
+        ("capacity 5", VALUES, flawless(), "overloaded"),
         ("max-staleness 100", REGISTERS, unreplicated(), "missing-write"),
         ("final-reads", REGISTERS, unreplicated(), "diverged"),
         ("committed-offsets", "-w kafka --rate 200", forgets, "forgotten-commit"),
@@ -79,7 +81,7 @@ fn violations() -> Vec<(&'static str, &'static str, Program, &'static str)> {
 }
 
 /// Answers the clients' requests in the place of `server`, if `answer` returns a reply for the node and the request.
-fn answering(server: Program, answer: fn(&str, &Value) -> Option<Value>) -> Program {
+pub fn answering(server: Program, answer: fn(&str, &Value) -> Option<Value>) -> Program {
     server.filtered(move |message, send| {
         let request: Value = serde_json::from_str(message.body.get()).unwrap();
         let reply = answer(&message.dest, &request).filter(|_| message.src.starts_with('c'));
@@ -111,8 +113,9 @@ fn after(fault: &str, flags: &str) -> Options {
 fn every_check_has_a_server_that_violates_it() {
     let command = Options::augment_args(Command::new("test"));
     let checks = command.get_arguments().filter(|flag| flag.get_help_heading() == Some("Checks"));
-    let mut names: Vec<_> = checks.filter_map(|flag| flag.get_long()).chain(OF_WORKLOADS).collect();
-    assert!(names.len() > MODIFIERS.len() + OF_WORKLOADS.len(), "only {names:?}");
+    let mut names: Vec<_> =
+        checks.filter_map(|flag| flag.get_long()).chain(LISTED_ELSEWHERE).collect();
+    assert!(names.len() > MODIFIERS.len() + LISTED_ELSEWHERE.len(), "only {names:?}");
     let violations = violations();
     let is_violated = |name| violations.iter().any(|row| row.0.split(' ').next() == Some(name));
     names.retain(|name| !MODIFIERS.contains(name) && !is_violated(*name));

@@ -6,6 +6,7 @@
 mod frame;
 pub(super) mod histogram;
 mod latency;
+mod load;
 mod marks;
 mod messages;
 mod propagation;
@@ -14,10 +15,15 @@ mod quantiles;
 use std::io;
 
 pub(crate) use latency::any_wait;
+use world::error::Error;
+use world::record::load::Load;
+use world::record::queues::Queues;
+use world::record::steady_state::Measurement;
 
 use super::operations::ShownOperation;
 use super::traffic::Traffic;
 use crate::output::run_info::RunInfo;
+use crate::run::FinishedRun;
 
 /// A plot, and the name of its file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -50,4 +56,15 @@ pub fn plots(
         plots.push(messages::plot(info, traffic)?);
     }
     Ok(plots)
+}
+
+/// Draws the plots of the nodes' queues and their work. There are none if the nodes' capacity was unlimited.
+///
+/// Fails if the journal cannot be read.
+pub fn load_plots(run: &FinishedRun) -> Result<Vec<Plot>, Error> {
+    let Some((_, Queues { capacity, .. })) = Queues::find(&run.history) else { return Ok(vec![]) };
+    run.journal.read(|journal| {
+        let load = Load::read(&run.info.nodes, journal)?;
+        load::plots(&run.info, capacity, load).map(Vec::from)
+    })
 }

@@ -12,7 +12,7 @@ use world::time::Time;
 
 use super::fold::FoldRules;
 use super::line::{Importance, Line, Rank, Style};
-use super::operations::is_request;
+use super::messages::is_request;
 use super::quote::{Quoter, unquoted};
 use super::reconfigurations::acknowledgement_at;
 use crate::output::run_info::RunInfo;

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use world::checker::Verdict;
+use world::checker::{Finding, Verdict};
 use world::compact::{CollectCompact, SortCompact};
 use world::names::NodeNames;
 use world::network::partition::describe_links;
@@ -26,7 +26,7 @@ use super::interruptions::Interruptions;
 use super::line::{Importance, Line, Rank, Style, row};
 use super::messages::{self, MAX_MESSAGES};
 use super::period::ShownPeriod;
-use super::{claims, exchanges, logs, operations, reconfigurations};
+use super::{claims, exchanges, logs, operations, overload, reconfigurations};
 use crate::output::plan_source::PlanSource;
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::report::causality::CausalPast;
@@ -66,6 +66,8 @@ struct Source<'a> {
     /// The part of the run that is shown, or `None` for the whole run.
     period: Option<ShownPeriod>,
     omitted_finals: Option<OmittedFinals>,
+    /// If the story of an overload follows a single request, a remark about the other messages.
+    omitted_load: Option<String>,
 }
 
 /// A story before it is abridged.
@@ -125,8 +127,12 @@ impl<'a> Source<'a> {
         let failing = violation.iter().flat_map(|violation| violation.operations(info, history));
         let symptoms: Vec<Symptom> =
             violation.iter().flat_map(|violation| violation.symptoms(info, history)).collect();
-        let period = results.zip(violation.as_ref()).and_then(|(results, violation)| {
-            ShownPeriod::of(*results.findings().first()?, violation.start, &symptoms, history)
+        let finding = results.and_then(|results| results.findings().first().copied());
+        let is_overload = finding == Some(Finding::OVERLOADED);
+        let omitted_load =
+            is_overload.then(|| overload::follow_one_request(&mut messages)).flatten();
+        let period = finding.zip(violation.as_ref()).and_then(|(finding, violation)| {
+            ShownPeriod::of(finding, violation.start, &symptoms, history)
         });
         messages
             .retain(|message| period.as_ref().is_none_or(|period| period.contains(message.sent)));
@@ -146,6 +152,7 @@ impl<'a> Source<'a> {
             messages,
             failing: failing.map(|(_, invoked, _)| invoked.index).collect(),
             omitted_finals,
+            omitted_load,
             symptoms,
             txn_keys: paragraph.iter().flat_map(calls::keys_named_in).collect(),
             interruptions: Interruptions::of(violation.as_ref(), info, history),
@@ -243,6 +250,7 @@ impl<'a> Source<'a> {
         // The sort is stable, so lines of equal rank keep the order above.
         lines.sort_compact_by_key(|line| (line.time, line.rank));
         let omitted_finals = self.omitted_finals.as_ref().map(OmittedFinals::remark);
+        let omitted_messages = self.omitted_load.clone().or(omitted_messages);
         let remarks =
             [omitted_steps, omitted_finals, omitted_messages, omitted_disks, omitted_logs]
                 .into_iter()

@@ -5,10 +5,12 @@
 use std::ops::Range;
 
 use world::compact::SortCompact;
+use world::endpoint::Endpoint;
 use world::record::history::{Event, History};
 use world::text::counted;
+use world::time::Time;
 
-use super::operations::is_request;
+use super::messages::is_request;
 use crate::report::message_window::{Message, MessageWindow};
 
 /// A story shows this many final requests that aren't cited. If there are more, it shows none of them.
@@ -30,16 +32,21 @@ impl OmittedFinals {
         let mut messages: Vec<&Message> = window.messages.iter().collect();
         messages.sort_compact_by_key(|message| message.id);
         let (mut omitted, mut in_flight, mut first_message) = (vec![], vec![], None);
-        // Each operation sends one request, so the requests are in the order of the operations.
+        // The operations' first requests are in the order of the operations.
         let mut rest = messages.iter();
-        for (index, (_, invoked, _)) in history.pairs().enumerate() {
-            let request = rest.find(|message| is_request(message, invoked.f))?;
+        for (index, (operation, invoked, completed)) in history.pairs().enumerate() {
+            let request = rest.find(|message| {
+                (message.sent, message.dest) == (invoked.time, Endpoint::Node(operation.node))
+                    && is_request(message, invoked.f)
+            })?;
             if !invoked.is_final {
                 continue;
             }
             first_message.get_or_insert(request.id);
             if cited.contains(&index) {
-                let reply = rest.clone().find(|message| message.dest == request.src);
+                let end = completed.map_or(Time::MAX, |event| event.time);
+                let reply =
+                    rest.clone().find(|reply| reply.dest == request.src && reply.sent >= end);
                 in_flight.push(request.id..reply.map_or(u64::MAX, |reply| reply.id));
             } else {
                 omitted.push(invoked.index);

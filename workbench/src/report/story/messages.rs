@@ -15,7 +15,6 @@ use world::time::Time;
 
 use super::fold::FoldRules;
 use super::line::{Line, Rank, Style, is_later};
-use super::operations::is_request;
 use super::quote::{Quoter, unquoted};
 use crate::report::message_window::{Message, MessageWindow};
 use crate::run::rejections::Rejection;
@@ -156,4 +155,9 @@ pub fn content(message: &Message, show: impl Fn(&str) -> String) -> String {
 /// A message's body for display. Each field is shortened separately, so that a long field can't hide later fields.
 pub fn body(message: &Message, quoter: &Quoter) -> String {
     cut(content(message, |value| unquoted(&quoter.quote(value))), MAX_BODY_CHARS)
+}
+
+pub fn is_request(message: &Message, kind: &str) -> bool {
+    message.src.is_client()
+        && Fields::read(message.body.get()).is_ok_and(|fields| fields.is("type", kind))
 }

@@ -15,6 +15,7 @@
 
 pub(crate) mod abridge;
 mod activity;
+mod attempts;
 mod calls;
 mod claims;
 mod draft;
@@ -26,6 +27,7 @@ mod line;
 mod logs;
 mod messages;
 mod operations;
+mod overload;
 mod period;
 mod quote;
 mod reconfigurations;

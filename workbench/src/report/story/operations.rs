@@ -1,6 +1,6 @@
 //! Describes operations for the story (a text account of a run): each request as the client sent it, and its reply.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use world::endpoint::Endpoint;
 use world::json::fields::Fields;
@@ -10,7 +10,9 @@ use world::record::serving;
 use world::text::{counted, cut};
 use world::time::Time;
 
+use super::attempts;
 use super::line::{Importance, Line, Rank, is_later};
+use super::messages::is_request;
 use super::quote::Quoter;
 use crate::report::message_window::{Message, MessageWindow};
 
@@ -44,13 +46,17 @@ pub fn lines(
             *first = message.id.min(*first);
         }
     }
-    for (operation, invoked, completed) in history.pairs() {
+    let firsts =
+        history.pairs().map(|(it, invoked, _)| take_request(&mut requests, it.node, invoked));
+    let firsts: Vec<Option<&Message>> = firsts.collect();
+    let first_ids: BTreeSet<u64> = firsts.iter().flatten().map(|request| request.id).collect();
+    let mut attempts = vec![];
+    for ((operation, invoked, completed), sent) in history.pairs().zip(firsts) {
         let Some(importance) = importance(invoked) else { continue };
         let mut request = quoter.quote(&words(invoked));
         if !request.starts_with(invoked.f) {
             request = format!("{} {request}", invoked.f);
         }
-        let sent = take_request(&mut requests, operation.node, invoked);
         // Keep the journal's order if a server has already sent a message at this instant.
         let first_id = first_server_message.get(&invoked.time);
         let is_late = |sent: &&Message| first_id.is_some_and(|first| *first < sent.id);
@@ -88,6 +94,14 @@ pub fn lines(
                 (is_probe && has_failed).then(|| (false, format!("{} {node} {reply}", invoked.f)))
             }
         };
+        // Only the clients of a custom workload retry.
+        if let (Some(first), Some(end), None) = (sent, completed, &key)
+            && history.judgement().is_some()
+            && is_later(end.time, invoked.time)
+        {
+            let all = attempts::lines(message_window, request.trim(), first, end.time, &first_ids);
+            attempts.extend(all.into_iter().map(|line| Line { importance, ..line }));
+        }
         match key.map(|key| repeats.entry(key).or_insert((lines.len(), vec![]))) {
             Some((index, times)) if *index < lines.len() => {
                 lines[*index].importance = lines[*index].importance.max(importance);
@@ -105,6 +119,7 @@ pub fn lines(
             ),
         }));
     }
+    lines.extend(attempts);
     lines
 }
 
@@ -132,9 +147,4 @@ fn take_request<'a>(
     let sent_then = requests.get_mut(&(invoked.time, Endpoint::Node(node)))?;
     let index = sent_then.iter().position(|message| is_request(message, invoked.f))?;
     Some(sent_then.remove(index))
-}
-
-pub fn is_request(message: &Message, kind: &str) -> bool {
-    message.src.is_client()
-        && Fields::read(message.body.get()).is_ok_and(|fields| fields.is("type", kind))
 }

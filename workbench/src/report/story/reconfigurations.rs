@@ -6,7 +6,7 @@ use world::record::membership::{self, MembershipEvent, RECONFIGURE, membership_e
 use world::time::Time;
 
 use super::line::{Line, Rank};
-use super::operations::is_request;
+use super::messages::is_request;
 use crate::report::message_window::{Message, MessageWindow};
 
 /// A line for each request and each acknowledgement. An acknowledgement has the rank of its message, so that it

@@ -106,13 +106,15 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Tries the run without latency, with a constant latency, and with the default topology.
+    /// Tries the run without latency, with a constant latency, and with the defaults of a few other flags.
     pub fn simplify_conditions(&mut self) -> Result<(), Over> {
         self.keep_if_fails(self.best.without_latency())?;
-        let simpler: [fn(&mut Options); 3] = [
+        let simpler: [fn(&mut Options); 5] = [
             |options| options.latency_until = None,
             |options| options.latency_dist = None,
             |options| options.topology = None,
+            |options| options.added_mut().capacity = None,
+            |options| options.added_mut().retries = None,
         ];
         for simplify in simpler {
             let mut case = self.best.clone();

@@ -1,4 +1,4 @@
-//! Client connections. Each talks to one node, and has at most one request in flight.
+//! Client connections. Each talks to one node at a time, and has at most one request in flight.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -59,6 +59,11 @@ impl<P> Clients<P> {
             Connection { node, last_msg_id: 0, awaited: None, given_up: BTreeSet::new() },
         );
         number
+    }
+
+    /// Makes a client send its next requests to `node`.
+    pub fn redirect(&mut self, number: u64, node: usize) {
+        self.open.entry(number).and_modify(|client| client.node = node);
     }
 
     /// Closes a client. Any further reply to it counts as late.

@@ -59,10 +59,6 @@ impl Workers {
         self.workers[worker].busy
     }
 
-    pub fn node(&self, worker: usize) -> usize {
-        self.workers[worker].node
-    }
-
     /// Queues an operation for `worker`. If that worker is busy, the next free worker takes it.
     pub fn enqueue(&mut self, worker: usize, request: Request) {
         self.queue.push_back((worker, request));

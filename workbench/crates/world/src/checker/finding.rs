@@ -22,6 +22,8 @@ impl Finding {
     pub const NO_PROGRESS: Finding = Finding("no-progress");
     /// After the faults ended, some kind of operation didn't succeed, or a final client gave up (`--must-serve`).
     pub const NOT_SERVING: Finding = Finding("not-serving");
+    /// A node's queue had not drained when the time for recovery was over (`--capacity`).
+    pub const OVERLOADED: Finding = Finding("overloaded");
     /// A check had nothing to judge.
     pub const UNTESTED: Finding = Finding("untested");
     /// After the faults ended, the cluster did not acknowledge a membership change in time.

@@ -83,6 +83,10 @@ pub struct Plan {
     pub has_separate_saves: bool,
     /// Whether each link delivers its messages in the order of sending (`--fifo`).
     pub has_fifo_links: bool,
+    /// How many messages each node handles per second (`--capacity`). `None` means that there is no limit.
+    pub capacity: Option<u32>,
+    /// How often a custom workload's client may resend a request after a timeout (`--retries`).
+    pub retries: u32,
     /// The share of operations that is made read-only (`--read-fraction`).
     pub read_fraction: Option<f64>,
     /// The limit on traffic between servers, in bytes received per operation (`--max-bytes-per-op`).
@@ -158,6 +162,8 @@ impl Plan {
             forbids_services: false,
             has_separate_saves: false,
             has_fifo_links: false,
+            capacity: None,
+            retries: 0,
             read_fraction: None,
             max_bytes_per_op: None,
             max_key_share: None,

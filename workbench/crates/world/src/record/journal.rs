@@ -1,6 +1,7 @@
 //! The journal: every message of a run, when it was sent, and what became of it.
 
 use std::borrow::Cow;
+use std::fmt::Display;
 use std::io::{self, BufRead, Write};
 
 use serde::{Deserialize, Serialize};
@@ -84,7 +85,8 @@ pub struct Journal {
 /// started. If the network duplicates a message (`--duplicate`), each copy has a separate line.
 ///
 /// One of the fields `delivered`, `dropped`, `lost` and `missed` says what became of the message. If the line has none
-/// of them, the message was still in flight when the run ended.
+/// of them, the message was still in flight when the run ended. If a message had to wait in its receiver's queue
+/// (`--capacity`), the line ends with the field `queued`: the time at which the message entered the queue.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct JournalLine<'a> {
     /// Messages are numbered in the order of sending.
@@ -212,7 +214,7 @@ impl Journal {
     pub fn begin(&mut self, origin: Instant) {
         self.origin = Some(origin);
         for (envelope, fate) in std::mem::take(&mut self.held) {
-            self.write(origin, &envelope, fate);
+            self.write(origin, &envelope, fate, None);
         }
     }
 
@@ -226,12 +228,22 @@ impl Journal {
 
     /// Records what became of a message.
     pub fn ended(&mut self, envelope: &Envelope, fate: Fate<Instant>) {
+        self.ended_after_queue(envelope, fate, None);
+    }
+
+    /// Like [`Journal::ended`], for a message that may have waited in its receiver's queue since the time `queued`.
+    pub fn ended_after_queue(
+        &mut self,
+        envelope: &Envelope,
+        fate: Fate<Instant>,
+        queued: Option<Instant>,
+    ) {
         if let Fate::Delivered { .. } = fate {
             self.traffic_of(envelope).into_iter().for_each(|traffic| traffic.received += 1);
         }
         match self.origin {
             _ if self.out.is_none() => {}
-            Some(origin) => self.write(origin, envelope, fate),
+            Some(origin) => self.write(origin, envelope, fate, queued),
             None => self.hold(envelope.clone(), fate),
         }
     }
@@ -273,7 +285,13 @@ impl Journal {
         [all, if envelope.is_between_servers() { servers } else { clients }]
     }
 
-    fn write(&mut self, origin: Instant, envelope: &Envelope, fate: Fate<Instant>) {
+    fn write(
+        &mut self,
+        origin: Instant,
+        envelope: &Envelope,
+        fate: Fate<Instant>,
+        queued: Option<Instant>,
+    ) {
         let Some((out, nodes)) = &mut self.out else { return };
         let time = |instant| Time::between(origin, instant);
         let mut line = JournalLine {
@@ -300,12 +318,17 @@ impl Journal {
         }
         self.line.clear();
         let written = serde_json::to_writer(&mut self.line, &line).map_err(io::Error::from);
-        if let Some(describe) = self.describe
-            && let Some(description) = description::described(describe, envelope)
-        {
-            // Adding a field to `JournalLine` would be a breaking change, so append the field to the JSON text.
+        // Adding a field to `JournalLine` would be a breaking change, so append newer fields to the JSON text.
+        let mut append = |name: &str, value: &dyn Display| {
             self.line.pop();
-            self.line.extend(format!(r#","description":{description}}}"#).bytes());
+            self.line.extend(format!(r#","{name}":{value}}}"#).bytes());
+        };
+        if let Some(description) = self.describe.and_then(|it| description::described(it, envelope))
+        {
+            append("description", &description);
+        }
+        if let Some(queued) = queued {
+            append("queued", &serde_json::json!(time(queued)));
         }
         self.line.push(b'\n');
         if let Err(failure) = written.and_then(|()| out.write_all(&self.line)) {

@@ -1,6 +1,7 @@
 //! A client turns operations into requests, and replies into results. It may keep state from one operation to the next.
 
 use std::fmt;
+use std::time::Duration;
 
 use serde::Deserialize;
 use serde_json::Value as Json;
@@ -32,6 +33,43 @@ pub trait Client {
     /// The outcome of an operation that got an error or timed out.
     fn after_failure(&mut self, _request: &Request, failure: &Failure) -> Kind {
         failure.ending()
+    }
+
+    /// Starts an operation that the plan has assigned to `node`. Only a client that chooses its nodes overrides this.
+    fn start(&mut self, request: &Request, _node: usize) -> NextStep {
+        Ok(self.ask(request))
+    }
+
+    /// Called with the step that a reply or a timeout has led to. A client that retries returns another step instead.
+    fn reconsider(&mut self, step: NextStep) -> NextStep {
+        step
+    }
+
+    /// How to send the request of the latest step. By default, it goes to the client's node at once.
+    fn route(&self) -> Option<Route> {
+        None
+    }
+}
+
+/// A client's next step, or the outcome of an operation that did not succeed.
+pub type NextStep = Result<ClientStep, (Kind, Failure)>;
+
+/// Where and when a client sends a request, and how long it waits for the reply.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Route {
+    /// The index of the receiving node.
+    pub node: usize,
+    /// The time to wait before sending.
+    pub backoff: Duration,
+    /// The time to wait for the reply.
+    pub timeout: Duration,
+}
+
+impl Route {
+    /// Creates a route.
+    pub fn new(node: usize, backoff: Duration, timeout: Duration) -> Route {
+        Route { node, backoff, timeout }
     }
 }
 

@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 use super::checks::disk_overhead::DiskOverhead;
 use super::checks::downtime::Downtime;
+use super::checks::late_replies::LateReplies;
 use super::checks::liveness::Liveness;
+use super::checks::overload::Overload;
 use super::checks::reconfiguration::Reconfigurations;
 use super::checks::run_workload::RunWorkload;
 use super::checks::serving::Serving;
@@ -30,6 +32,7 @@ use crate::record::hottest_key::HottestKey;
 use crate::record::invalid_output::InvalidOutput;
 use crate::record::journal::TrafficByKind;
 use crate::record::outages::outages;
+use crate::record::queues::Queues;
 use crate::record::serving::without_probes;
 use crate::record::steady_state::Measurement;
 
@@ -216,6 +219,7 @@ fn check_with(
     let workload = CombinedResults::add(workload, DiskOverhead::check(history, nodes));
     let workload = CombinedResults::add(workload, WriteFreeReads::check(history, nodes));
     let workload = CombinedResults::add(workload, Downtime::check(history));
+    let workload = CombinedResults::add(workload, Overload::check(history, nodes));
     let workload = SharedResults(CombinedResults::add(workload, history.conflict().cloned()));
     let net = net::check(history, input.traffic);
     let latencies = workload.values().and_then(|values| values.set_full.stable_latencies);
@@ -297,6 +301,14 @@ impl Results {
             let excuses_outages = self.stats.unreachable.is_excused;
             if let Some(first) = failures::explain(excuses_outages, nodes, history, &mut journal)? {
                 explanation.reasons.push(Box::new(first));
+            }
+        }
+        // The overload check has its own sentences about late replies.
+        let is_overloaded = self.workload.findings().contains(&Finding::OVERLOADED);
+        if self.verdict != Verdict::Valid && !is_overloaded && Queues::find(history).is_some() {
+            journal.rewind()?;
+            if let Some(late) = LateReplies::find(nodes, &mut journal)? {
+                explanation.reasons.push(Box::new(late));
             }
         }
         explanation.reasons = one_of_each_first(explanation.reasons, |reason| reason.noun());

@@ -5,6 +5,7 @@ use std::time::Duration;
 use common::excerpt;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
+use tokio::time::Instant;
 use world::endpoint::Endpoint;
 use world::json::fields::{Fields, is_whole_number};
 use world::network::{Disposition, Envelope};
@@ -71,7 +72,15 @@ impl EventLoop<'_> {
             self.journal.ended(&envelope, Fate::Missed { at: now });
             return;
         }
-        self.journal.ended(&envelope, Fate::Delivered { at: now });
+        match envelope.dest {
+            Endpoint::Node(node) if self.has_queue(node) => self.enqueue(node, envelope),
+            _ => self.receive(envelope, None),
+        }
+    }
+
+    /// Passes a message to its receiver. If the message had to wait in a queue, `queued` is the time of its arrival.
+    pub(super) fn receive(&mut self, envelope: Envelope, queued: Option<Instant>) {
+        self.journal.ended_after_queue(&envelope, Fate::Delivered { at: self.moment }, queued);
         if envelope.is_between_servers() {
             self.server_bytes += envelope.body.get().len() as u64;
         }
@@ -188,7 +197,9 @@ impl EventLoop<'_> {
         let Some(sending) = self.clients.request(client, body, purpose) else { return };
         let timeout = Scheduled::Timeout(client, sending.msg_id);
         match limit {
-            Some(limit) if is_operation => self.queue.add_timeout(self.moment + limit, timeout),
+            Some(limit) if is_operation && limit == self.client_timeout() => {
+                self.queue.add_timeout(self.moment + limit, timeout)
+            }
             Some(limit) => self.queue.add(self.moment + limit, timeout),
             None => {}
         }

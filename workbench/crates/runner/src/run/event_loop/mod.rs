@@ -27,6 +27,7 @@
 //! code drives processes in real time and tasks in virtual time. Jepsen's counterpart is
 //! `jepsen.generator.interpreter`, which uses worker threads; here, one task does all the work.
 
+mod capacity;
 mod clocks;
 mod delays;
 mod final_phase;
@@ -48,6 +49,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use capacity::NodeQueue;
 use final_phase::FinalPhase;
 use operations::OpenOperation;
 use outages::NodeState;
@@ -55,6 +57,7 @@ use phases::SET_UP_LIMIT;
 pub(crate) use phases::init;
 use reconfigurations::Operator;
 use restart_notes::RestartNotes;
+use serde_json::Value as Json;
 use tokio::task::coop::consume_budget;
 use tokio::task::yield_now;
 use tokio::time::{Instant, Sleep, sleep};
@@ -111,6 +114,8 @@ enum Scheduled {
     /// Invoke this worker's next final operation.
     FinalOperation(usize, Request),
     FinalRound,
+    /// A client's backoff has ended, so send this request.
+    Attempt(Box<(OpenOperation, Json)>),
     /// The nemesis (the fault injector) starts or heals a partition.
     NemesisAction(Time, NemesisAction),
     /// Inject the node faults that are planned up to this time.
@@ -128,6 +133,8 @@ enum Scheduled {
     Init(usize),
     /// Deliver buffered messages to this resumed node.
     CatchUp(usize),
+    /// This node has handled a message, and can take the next one from its queue.
+    Dequeue(usize),
     /// The request with this client number and message ID times out.
     Timeout(u64, u64),
     PhaseEnd(Time),
@@ -148,6 +155,8 @@ pub(crate) struct EventLoop<'a> {
     settings: &'a RunSettings,
     cluster: Cluster,
     nodes: Vec<NodeState>,
+    /// The messages that wait because the nodes' capacity is limited.
+    queues: Vec<NodeQueue>,
     /// Requests membership changes. `None` if the cluster's members never change.
     operator: Option<Operator>,
     /// A node event that has been received but not yet handled.
@@ -231,6 +240,7 @@ impl<'a> EventLoop<'a> {
         if let Some(fraction) = plan.read_fraction {
             session.set_read_fraction(fraction);
         }
+        session.set_cluster(&settings.nodes, plan.retries);
         let mut services = Services::new(seed);
         if plan.max_key_share.is_some() {
             services.count_writes();
@@ -243,6 +253,7 @@ impl<'a> EventLoop<'a> {
             settings,
             cluster,
             nodes: vec![NodeState::default(); nodes],
+            queues: vec![NodeQueue::default(); nodes],
             operator: members.map(|members| Operator::new(nodes, members)),
             pending_event: None,
             journal,
@@ -396,6 +407,7 @@ impl<'a> EventLoop<'a> {
                 self.begin_final_operation(worker, request);
             }
             Scheduled::FinalRound => self.begin_final_round(),
+            Scheduled::Attempt(attempt) => self.attempt(attempt.0, attempt.1),
             Scheduled::NemesisAction(time, act) => {
                 self.act(time, act);
                 self.show_status();
@@ -421,6 +433,7 @@ impl<'a> EventLoop<'a> {
             Scheduled::Destroy(nodes) => self.destroy(nodes),
             Scheduled::Init(node) => self.init_again(node),
             Scheduled::CatchUp(node) => self.catch_up(node),
+            Scheduled::Dequeue(node) => self.dequeue(node),
             Scheduled::Timeout(client, _) if self.is_init_held_up(client) => {
                 self.queue.add(self.moment + SET_UP_LIMIT, due);
             }

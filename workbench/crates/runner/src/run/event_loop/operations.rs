@@ -1,10 +1,12 @@
 //! Schedules operations, invokes them on workers, and records their results.
 
+use std::time::Duration;
+
 use serde_json::Value as Json;
 use world::json::fields::Fields;
 use world::record::history::{Failure, Kind, OperationId, Value};
 use world::time::Time;
-use world::workload::client::after_reply;
+use world::workload::client::{NextStep, after_reply};
 use world::workload::{ClientStep, Request};
 
 use super::{EventLoop, PendingRequest, Scheduled};
@@ -12,6 +14,8 @@ use super::{EventLoop, PendingRequest, Scheduled};
 #[derive(Debug)]
 pub(super) struct OpenOperation {
     worker: usize,
+    /// The receiver of the latest request.
+    node: usize,
     id: OperationId,
     request: Request,
     /// When the node restarted. Set only if the node was still waiting for `init` when we sent the latest request.
@@ -46,6 +50,9 @@ impl EventLoop<'_> {
     pub(super) fn invoke(&mut self, worker: usize, mut request: Request, is_final: bool) {
         self.workers.client(worker).0.prepare(&mut request);
         let (node, process) = self.workers.start(worker);
+        let (client, _) = self.workers.client(worker);
+        let next = client.start(&request, node);
+        let node = client.route().map_or(node, |route| route.node);
         let now = self.now();
         if self.settings.workload.values().is_some_and(|values| values.f == request.f)
             && let Some(value) = request.value.as_ref().and_then(Json::as_u64)
@@ -54,9 +61,7 @@ impl EventLoop<'_> {
         }
         let value = request.value.clone().map_or(Value::None, Value::Json);
         let id = self.history.invoke(now, process, node, request.f, value, is_final);
-        let (client, _) = self.workers.client(worker);
-        let next = client.ask(&request);
-        self.take_step(OpenOperation { worker, id, request, before_init: None }, Ok(next));
+        self.take_step(OpenOperation { worker, node, id, request, before_init: None }, next);
     }
 
     pub(super) fn take_reply(&mut self, operation: OpenOperation, reply: Fields, written: &str) {
@@ -66,14 +71,15 @@ impl EventLoop<'_> {
     }
 
     pub(super) fn time_out(&mut self, operation: OpenOperation) {
-        self.look_for_a_newline(self.workers.node(operation.worker));
+        self.look_for_a_newline(operation.node);
         let (client, _) = self.workers.client(operation.worker);
         let kind = client.after_failure(&operation.request, &Failure::Timeout);
         self.resume(operation, Err((kind, Failure::Timeout)));
     }
 
-    fn resume(&mut self, operation: OpenOperation, next: Result<ClientStep, (Kind, Failure)>) {
+    fn resume(&mut self, operation: OpenOperation, next: NextStep) {
         let worker = operation.worker;
+        let next = self.workers.client(worker).0.reconsider(next);
         self.take_step(operation, next);
         if !self.workers.is_busy(worker) {
             self.next_final_operations(worker, true);
@@ -81,20 +87,34 @@ impl EventLoop<'_> {
         }
     }
 
+    /// Sends one request of an operation.
+    pub(super) fn attempt(&mut self, mut operation: OpenOperation, body: Json) {
+        let mut timeout = self.client_timeout();
+        let (client, connection) = self.workers.client(operation.worker);
+        if let Some(route) = client.route() {
+            (operation.node, timeout) = (route.node, route.timeout);
+            self.clients.redirect(connection, route.node);
+        }
+        operation.before_init = self.awaits_init_since(operation.node);
+        self.request(connection, body, PendingRequest::Operation(operation), Some(timeout));
+    }
+
+    /// How long a client waits for a reply, unless it chooses its own timeout.
+    pub(super) fn client_timeout(&self) -> Duration {
+        self.settings.workload.timeout(self.settings.conditions.latency)
+    }
+
     /// Sends the next request of an operation, or completes it.
-    fn take_step(
-        &mut self,
-        mut operation: OpenOperation,
-        next: Result<ClientStep, (Kind, Failure)>,
-    ) {
+    fn take_step(&mut self, operation: OpenOperation, next: NextStep) {
         let (now, worker, id) = (self.now(), operation.worker, operation.id);
         let kind = match next {
             Ok(ClientStep::Send(body)) => {
-                operation.before_init = self.awaits_init_since(self.workers.node(worker));
-                let (_, connection) = self.workers.client(worker);
-                let limit = self.settings.workload.timeout(self.settings.conditions.latency);
-                let purpose = PendingRequest::Operation(operation);
-                return self.request(connection, body, purpose, Some(limit));
+                let backoff = self.workers.client(worker).0.route().map(|route| route.backoff);
+                let Some(backoff) = backoff.filter(|backoff| !backoff.is_zero()) else {
+                    return self.attempt(operation, body);
+                };
+                let attempt = Scheduled::Attempt(Box::new((operation, body)));
+                return self.queue.add(self.moment + backoff, attempt);
             }
             Ok(ClientStep::Done(value)) => {
                 self.status.ok += 1;
@@ -109,7 +129,7 @@ impl EventLoop<'_> {
             Err((kind, failure)) => {
                 if let Some(restarted) = operation.before_init {
                     let what = "received a request before init. That request did not succeed";
-                    self.note_early_message(self.workers.node(worker), restarted, what);
+                    self.note_early_message(operation.node, restarted, what);
                 }
                 let count = match kind {
                     Kind::Fail => &mut self.status.fail,

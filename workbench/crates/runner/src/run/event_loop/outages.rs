@@ -7,6 +7,7 @@ use serde_json::Value as Json;
 use tokio::time::Instant;
 use world::network::Envelope;
 use world::plan::node_faults::NodeFault;
+use world::record::journal::Fate;
 use world::record::outages::{DESTROYED, OutageKind, Verb, record};
 use world::time::Time;
 
@@ -161,6 +162,7 @@ impl EventLoop<'_> {
     /// Drops the buffered messages and the pending `init` of a node that is being killed.
     fn forget(&mut self, node: usize) {
         self.note_missing_init_ok(node);
+        self.drop_queue(node, Fate::Missed { at: self.moment });
         let NodeState { init_client, waiting, .. } = std::mem::take(&mut self.nodes[node]);
         waiting.iter().for_each(|envelope| self.message_limits.arrived(envelope));
         // The client that sent `init` sends nothing else, so the request's `msg_id` is 1.
@@ -219,7 +221,9 @@ impl EventLoop<'_> {
             return;
         }
         for _ in 0..CATCH_UP {
-            let Some(envelope) = self.nodes[node].waiting.pop_front() else { return };
+            let Some(envelope) = self.nodes[node].waiting.pop_front() else {
+                return self.resume_queue(node);
+            };
             self.message_limits.arrived(&envelope);
             self.hand_over(node, envelope);
         }

@@ -199,6 +199,7 @@ impl EventLoop<'_> {
         self.report_faults_left();
         self.watchdog.end();
         (0..self.nodes.len()).for_each(|node| self.note_missing_init_ok(node));
+        (0..self.nodes.len()).for_each(|node| self.drop_queue(node, Fate::UnderWay));
         self.read_clock();
         let now = self.moment;
         let activity = self.cluster.take_activity(self.origin);

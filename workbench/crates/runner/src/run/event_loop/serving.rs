@@ -29,6 +29,7 @@ use world::record::steady_state::Measurement;
 use world::time::Time;
 
 use super::EventLoop;
+use crate::console::Phase;
 
 const INITIAL_BACKOFF: Duration = Duration::from_millis(200);
 const MAX_BACKOFF: Duration = Duration::from_secs(2);
@@ -45,8 +46,8 @@ impl EventLoop<'_> {
         }
         let mut probes = None;
         if self.needs_serving_probes() {
-            // A run with a final phase has recovered already.
-            if self.final_phase.take().is_none() {
+            self.final_phase = None;
+            if self.status.phase == Phase::Main {
                 self.begin_recovery(healed);
             }
             // The statistics on how values spread must not wait for the probes' values, which nobody reads.

@@ -1,0 +1,119 @@
+//! Explains a retry storm: requests waited in queues for so long that their senders gave up and sent them again.
+
+use std::io::{self, BufRead};
+
+use serde::Serialize;
+
+use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
+use crate::names::NodeNames;
+use crate::record::load::{Attempt, AttemptSeries, Load, Transit};
+use crate::record::partitions::PartitionRecord;
+use crate::text::{counted, cut};
+use crate::time::Time;
+use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
+
+const MAX_BODY_CHARS: usize = 120;
+
+#[derive(Debug, Clone, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct LateReplies {
+    /// How many requests servers sent to each other, and how many of them were late.
+    attempts: usize,
+    late: usize,
+    /// How many messages the nodes handled, and how many of them were repeated work.
+    handled: usize,
+    repeated: usize,
+    /// The first late attempt, and when the next attempt was sent.
+    src: String,
+    dest: String,
+    body: String,
+    first: Attempt,
+    retried: Time,
+}
+
+impl LateReplies {
+    /// Returns `None` if no attempt was late.
+    pub fn find(nodes: &NodeNames, journal: &mut dyn BufRead) -> io::Result<Option<LateReplies>> {
+        let mut load = Load::read(nodes, journal)?;
+        let all = load.take_series();
+        // Some nodes acknowledge a message by its content, without `in_reply_to`. That isn't a request.
+        let is_request = |series: &&AttemptSeries| {
+            let fields = Fields::read(&series.body).unwrap_or_default();
+            !fields.text("type").is_some_and(|kind| kind.ends_with("_ok\""))
+        };
+        let requests: Vec<_> = all.iter().filter(is_request).collect();
+        let pairs =
+            requests.iter().flat_map(|all| all.attempts.windows(2).map(move |it| (all, it)));
+        let late = pairs.filter(|(_, pair)| pair[0].is_late(&pair[1]));
+        let first = late.clone().min_by_key(|(_, pair)| pair[0].request.id);
+        Ok(first.map(|(series, pair)| LateReplies {
+            attempts: requests.iter().map(|series| series.attempts.len()).sum(),
+            late: late.count(),
+            handled: load.arrivals.iter().filter_map(|(_, message)| message.handled()).count(),
+            repeated: all.iter().map(|series| series.repeated_work().count()).sum(),
+            src: nodes.of_endpoint(series.link.0).into_owned(),
+            dest: nodes.of_endpoint(series.link.1).into_owned(),
+            body: cut(&series.body, MAX_BODY_CHARS),
+            first: pair[0].clone(),
+            retried: pair[1].request.sent,
+        }))
+    }
+
+    pub fn start(&self) -> Time {
+        self.first.request.sent
+    }
+
+    pub fn lines(&self) -> Vec<String> {
+        let LateReplies { attempts, late, handled, repeated, src, dest, body, first, retried } =
+            self;
+        let reply = first.reply.map(|reply| format!(". The reply {}", progress(&reply, src)));
+        let what = match first.reply {
+            Some(_) => "so the reply came after the timeout",
+            None => "while it was waiting",
+        };
+        vec![
+            format!(
+                "at {}, {src} sent {body} to {dest}. It {}{}",
+                self.start(),
+                progress(&first.request, dest),
+                reply.unwrap_or_default()
+            ),
+            format!("{src} had already sent it again at {retried}, {what}"),
+            format!("that happened to {late} of {} between servers", counted(*attempts, "request")),
+            format!(
+                "of the {handled} messages that the nodes handled, {repeated} were repeated requests or replies to them"
+            ),
+        ]
+    }
+}
+
+/// Completes a sentence about a message to `node`.
+fn progress(message: &Transit, node: &str) -> String {
+    match (message.queued, message.handled()) {
+        (Some(_), Some(handled)) => format!("waited in {node}'s queue until {handled}"),
+        (Some(_), None) => format!("waited in {node}'s queue until the end"),
+        (None, Some(handled)) => format!("arrived at {handled}"),
+        (None, None) => "was still in flight at the end".to_owned(),
+    }
+}
+
+impl Reason for LateReplies {
+    fn noun(&self) -> &'static str {
+        "retry storm"
+    }
+
+    fn to_json(&self) -> JsonValue {
+        JsonValue::of(self)
+    }
+
+    fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
+        let heading = "Why requests were sent again".to_owned();
+        Paragraph { lines: self.lines(), ..Paragraph::new(heading, self.start()) }
+    }
+
+    fn focus(&self) -> Focus {
+        let words = "the first late reply".to_owned();
+        Focus { words, messages: FocusMessages::Answers(vec![]) }
+    }
+}

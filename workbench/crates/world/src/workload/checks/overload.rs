@@ -1,0 +1,133 @@
+//! The overload check (`--capacity`): once the faults and the clients' requests have ended, the queues must drain.
+//!
+//! A burst of messages is harmless, however large. So a node counts as overloaded only if it has a *standing queue*: one
+//! that holds more than a second of work, and was never empty during the second half of the recovery.
+
+use std::io::{self, BufRead};
+
+use serde::Serialize;
+
+use super::late_replies::LateReplies;
+use super::{Check, Priority};
+use crate::checker::Finding;
+use crate::edn::Edn;
+use crate::json::value::JsonValue;
+use crate::names::NodeNames;
+use crate::record::history::History;
+use crate::record::partitions::PartitionRecord;
+use crate::record::queues::{QueueState, Queues};
+use crate::record::steady_state::Measurement;
+use crate::text::counted;
+use crate::time::Time;
+use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
+
+#[derive(Debug)]
+pub struct Overload {
+    summary: String,
+    failure: Option<StandingQueue>,
+}
+
+impl Overload {
+    /// Returns `None` if the nodes' capacity was unlimited.
+    pub fn check(history: &History, nodes: &NodeNames) -> Option<Overload> {
+        let (at, Queues { capacity, healed, queues }) = Queues::find(history)?;
+        let halfway = healed + at.since(healed) / 2;
+        let standing = nodes.iter().zip(&queues).filter(|(_, queue)| {
+            queue.length > capacity as usize && queue.last_empty <= halfway && halfway < at
+        });
+        let failure = standing.max_by_key(|(_, queue)| queue.length).map(|(node, &queue)| {
+            StandingQueue { node: node.to_owned(), capacity, queue, healed, at, late_replies: None }
+        });
+        let (node, longest) = nodes.iter().zip(&queues).max_by_key(|(_, queue)| queue.peak)?;
+        let summary = match &failure {
+            Some(failure) => failure.summary(),
+            None if longest.peak == 0 => "no message had to wait".to_owned(),
+            None => format!("at most {} waited, at {node}", counted(longest.peak, "message")),
+        };
+        Some(Overload { summary, failure })
+    }
+}
+
+impl Check for Overload {
+    fn priority(&self) -> Priority {
+        Priority::RootCause
+    }
+
+    fn problem(&self) -> Option<(Finding, String)> {
+        let failure = self.failure.as_ref()?;
+        Some((Finding::OVERLOADED, format!("The overload did not end: {}", failure.summary())))
+    }
+
+    fn row(&self) -> (&'static str, String) {
+        ("Queues", self.summary.clone())
+    }
+
+    fn edn_entry(&self) -> Option<(&'static str, Edn)> {
+        Some(("queues", Edn::map([("valid?", Edn::Bool(self.failure.is_none()))])))
+    }
+
+    fn reads_journal(&self) -> bool {
+        true
+    }
+
+    fn explain(
+        &self,
+        nodes: &NodeNames,
+        _: &History,
+        journal: &mut dyn BufRead,
+    ) -> io::Result<Explanation> {
+        let late_replies = LateReplies::find(nodes, journal)?;
+        let failure = self.failure.clone().map(|queue| StandingQueue { late_replies, ..queue });
+        Ok(Explanation::new(failure, []))
+    }
+}
+
+/// The longest queue that did not drain.
+#[derive(Debug, Clone, Serialize)]
+#[serde(rename_all = "kebab-case")]
+struct StandingQueue {
+    node: String,
+    capacity: u32,
+    queue: QueueState,
+    healed: Time,
+    /// When the queue was measured.
+    at: Time,
+    late_replies: Option<LateReplies>,
+}
+
+impl StandingQueue {
+    fn summary(&self) -> String {
+        let (length, seconds) = (self.queue.length, self.at.since(self.healed).as_secs_f64());
+        format!("{length} messages wait at {} after {seconds:.1} s of recovery", self.node)
+    }
+}
+
+impl Reason for StandingQueue {
+    fn noun(&self) -> &'static str {
+        "overload"
+    }
+
+    fn to_json(&self) -> JsonValue {
+        JsonValue::of(self)
+    }
+
+    fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
+        let StandingQueue { node, capacity, queue, healed, at, late_replies } = self;
+        let QueueState { length, last_empty, .. } = *queue;
+        let start = late_replies.as_ref().map_or(last_empty, LateReplies::start);
+        let mut paragraph = Paragraph::new(format!("Why {node} stays overloaded"), start);
+        paragraph.line(format!("the faults and the clients' requests ended at {healed}"));
+        paragraph.line(format!(
+            "at {at}, {node}'s queue held {length} messages, which is {:.1} s of work at {capacity} per second. \
+             It was last empty at {last_empty}",
+            length as f64 / f64::from(*capacity)
+        ));
+        paragraph.lines.extend(late_replies.iter().flat_map(LateReplies::lines));
+        paragraph
+    }
+
+    fn focus(&self) -> Focus {
+        let words = "the start of the overload".to_owned();
+        Focus { words, messages: FocusMessages::Answers(vec![]) }
+    }
+}

@@ -1,0 +1,172 @@
+//! Executes a custom workload's operations. An operation is one call of [`Workload::invoke`], and may take many attempts.
+//!
+//! The event loop drives its clients step by step, so `invoke` runs on no executor. It is polled once at the start and
+//! once after each reply or timeout. It then either leaves its next request in a mailbox, or returns:
+//!
+//! ```text
+//! poll   mailbox           event loop
+//! 1      append to n0      sends it; n0 replies with a redirect
+//! 2      append to n2      sends it; the request times out
+//! 3      append to n2      sends it; n2 replies append_ok
+//! 4      (returns)         records one operation with the result append_ok
+//! ```
+
+use std::cell::RefCell;
+use std::pin::Pin;
+use std::rc::Rc;
+use std::task::{Context, Waker};
+use std::time::Duration;
+
+use serde_json::{Map, Value as Json};
+use world::json::fields::{Fields, without_place};
+use world::record::history::{Failure, Kind, Value};
+use world::text::cut;
+use world::workload::client::{NextStep, Route};
+use world::workload::custom::ANSWERED_BY;
+use world::workload::{self as internal, ClientStep, MalformedReply, Request};
+
+use super::bodies::{body, decode_request, encode_request};
+use super::client::Mailbox;
+use super::history::outcome_of;
+use super::{Client, Outcome, Workload, replies};
+
+const MAX_ATTEMPTS: u32 = 1_000;
+
+pub struct CustomClient<W: Workload> {
+    nodes: Rc<[String]>,
+    retries: u32,
+    /// The results of this client's operations.
+    responses: Vec<W::Response>,
+    operation: Option<Invocation<W>>,
+}
+
+/// An operation in progress.
+struct Invocation<W: Workload> {
+    f: &'static str,
+    future: Pin<Box<dyn Future<Output = ()>>>,
+    mailbox: Rc<RefCell<Mailbox<W>>>,
+    /// The routes of the first and the latest attempt, and the latest attempt's kind of request.
+    sent: Option<(Route, Route, &'static str)>,
+    attempts: u32,
+    /// An attempt that may have taken effect.
+    unknown: Option<Failure>,
+}
+
+impl<W: Workload> CustomClient<W> {
+    pub fn new(nodes: Rc<[String]>, retries: u32) -> CustomClient<W> {
+        CustomClient { nodes, retries, responses: vec![], operation: None }
+    }
+
+    /// Continues `invoke` until it makes another attempt or returns. `last` is how the latest attempt ended.
+    fn poll(&mut self, last: NextStep) -> NextStep {
+        let Some(operation) = &mut self.operation else { return last };
+        if operation.future.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_ready() {
+            let has_given_up = operation.mailbox.borrow().has_given_up;
+            return self.finish(if has_given_up {
+                Err((Kind::Fail, Failure::Timeout))
+            } else {
+                last
+            });
+        }
+        let request = operation.mailbox.borrow_mut().request.take();
+        let (name, request, timeout) = request.expect("`invoke` may await only `Client::rpc`");
+        let Some(node) = self.nodes.iter().position(|node| *node == name) else {
+            let kind = "the client was sent to a node that doesn't exist".to_owned();
+            let body = cut(format_args!("{name:?}"), 60);
+            let failure = Failure::Malformed { text: format!("{kind}: {body}"), kind, body };
+            return self.finish(Err((Kind::Info, failure)));
+        };
+        if operation.attempts == MAX_ATTEMPTS {
+            return self.finish(Err((Kind::Info, Failure::Timeout)));
+        }
+        operation.attempts += 1;
+        let backoff = std::mem::take(&mut operation.mailbox.borrow_mut().backoff);
+        let route = Route::new(node, backoff, timeout);
+        operation.sent = Some((operation.sent.map_or(route, |sent| sent.0), route, request.f));
+        Ok(ClientStep::Send(body(request.f, request.value.as_ref())))
+    }
+
+    /// Decides the operation's outcome from its `last` attempt and the earlier ones.
+    fn finish(&mut self, last: NextStep) -> NextStep {
+        let Some(Invocation { f, sent, unknown, .. }) = self.operation.take() else { return last };
+        match (last, unknown) {
+            (Ok(ClientStep::Done(Value::Json(mut response))), unknown)
+                if unknown.is_none() || replies::is_success::<W>(f, &response) =>
+            {
+                self.responses.extend(serde::Deserialize::deserialize(&response).ok());
+                if let Some((_, last, _)) = sent.filter(|(first, last, _)| first.node != last.node)
+                {
+                    response[ANSWERED_BY] = self.nodes[last.node].as_str().into();
+                }
+                Ok(ClientStep::Done(Value::Json(response)))
+            }
+            (last @ Err((Kind::Info, _)), _) | (last, None) => last,
+            (_, Some(unknown)) => Err((Kind::Info, unknown)),
+        }
+    }
+}
+
+impl<W: Workload> internal::Client for CustomClient<W> {
+    fn prepare(&mut self, planned: &mut Request) {
+        let mut request = typed::<W>(planned);
+        W::prepare(&mut request, &self.responses);
+        *planned = encode_request(&request);
+    }
+
+    fn ask(&mut self, request: &Request) -> ClientStep {
+        ClientStep::Send(body(request.f, request.value.as_ref()))
+    }
+
+    fn start(&mut self, request: &Request, node: usize) -> NextStep {
+        let (f, request) = (request.f, typed::<W>(request));
+        let mailbox =
+            Mailbox { request: None, outcome: None, backoff: Duration::ZERO, has_given_up: false };
+        let mailbox = Rc::new(RefCell::new(mailbox));
+        let (nodes, retries) = (self.nodes.clone(), self.retries);
+        let mut client = Client { nodes, node, retries, mailbox: mailbox.clone() };
+        let future = Box::pin(async move { W::invoke(&mut client, &request).await });
+        self.operation =
+            Some(Invocation { f, future, mailbox, sent: None, attempts: 0, unknown: None });
+        self.poll(Err((Kind::Fail, Failure::Timeout)))
+    }
+
+    fn route(&self) -> Option<Route> {
+        self.operation.as_ref()?.sent.map(|(_, latest, _)| latest)
+    }
+
+    fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, MalformedReply> {
+        let mut fields = Map::new();
+        for (name, value) in reply
+            .iter()
+            .filter(|(name, _)| !matches!(*name, "msg_id" | "in_reply_to" | ANSWERED_BY))
+        {
+            let value = value.get().parse().map_err(|error| {
+                let why = format!(": {}", without_place(&error));
+                MalformedReply::new(format!("\"{name}\" is invalid"), why)
+            })?;
+            fields.insert(name.to_owned(), value);
+        }
+        let response = Json::Object(fields);
+        let sent = self.operation.as_ref().and_then(|operation| operation.sent);
+        let parsed = replies::parse::<W>(sent.map_or(request.f, |(.., f)| f), &response)?;
+        if let Some(operation) = &self.operation {
+            operation.mailbox.borrow_mut().outcome = Some(Outcome::Ok(parsed));
+        }
+        Ok(ClientStep::Done(Value::Json(response)))
+    }
+
+    fn reconsider(&mut self, step: NextStep) -> NextStep {
+        if let (Some(operation), Err((kind, failure))) = (&mut self.operation, &step) {
+            operation.mailbox.borrow_mut().outcome = Some(outcome_of(*kind, failure));
+            if *kind == Kind::Info {
+                operation.unknown = Some(failure.clone());
+            }
+        }
+        self.poll(step)
+    }
+}
+
+fn typed<W: Workload>(request: &Request) -> W::Request {
+    let typed = decode_request(request.f, request.value.as_ref());
+    typed.expect("a workload's request must deserialise from its own JSON")
+}
