@@ -78,7 +78,7 @@ soak:
 		$(CARGO) test --package common --package workbench --tests
 	$(CARGO) test --package workbench --test processes --test contract -- --ignored
 	$(CARGO) test --package workbench --test all -- --ignored --nocapture --test-threads 1
-	$(CARGO) test --package book-runs --test learners -- --ignored --nocapture --test-threads 1
+	$(CARGO) test --package book-runs --test learners --test pages -- --ignored --nocapture --test-threads 1
 	$(CARGO) test --manifest-path book/library/Cargo.toml
 	@$(MAKE) --no-print-directory sweep MODULE=$$($(make_program) --last-stage) WORKLOAD= SCENARIO= SEED= DRAW=no \
 		SEEDS=$(or $(SEEDS),100000) FLAGS="--loss 0.2 --duplicate 0.2 --latency 50 --latency-dist exponential"

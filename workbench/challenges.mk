@@ -22,6 +22,9 @@ broadcast-3d = -w broadcast --node-count 25 --time-limit 20 --rate 100 --latency
 broadcast-3d_targets = --strict --availability total --max-msgs-per-op 30 --max-median-latency 400 --max-latency 600
 broadcast-3e = -w broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100
 broadcast-3e_targets = --strict --availability total --max-msgs-per-op 20 --max-median-latency 1000 --max-latency 2000
+# Without faults, 3c uses half of this capacity. The recovery is long enough to send every value to an isolated node.
+broadcast-overload = -w broadcast --node-count 5 --time-limit 20 --rate 10 --nemesis partition --nemesis-interval 3
+broadcast-overload_targets = --capacity 80 --recovery-time 15 --strict --availability total
 counter      = -w g-counter --node-count 3 --rate 100 --time-limit 20 --nemesis partition
 counter_targets = --availability total
 kafka-5a     = -w kafka --node-count 1 --concurrency 2n --time-limit 20 --rate 1000
@@ -76,6 +79,14 @@ raft-snapshots_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-s
 # Six spare nodes are enough to replace every member twice.
 raft-membership = -w txn-list-append --node-count 9 --concurrency 10n --time-limit 20 --rate 10 --latency 10 --key-count 4 --max-writes-per-key 256 --nemesis partition,kill --nemesis-interval 3
 raft-membership_targets = --initial-members 3 --duplicate 0.2 --liveness 5 --churn --consensus --no-services
+# Shard migration. These stages share a workload of their own. Only moves need messages between nodes, so the limit on
+# messages rejects a design that copies or forwards every request.
+shard-routing = -w shards --node-count 3 --concurrency 10n --time-limit 10 --rate 40 --latency 10
+shard-routing_targets = --no-services --max-msgs-per-op 0.6 --must-serve every-node
+shard-handover = -w shards --node-count 3 --concurrency 20n --time-limit 10 --rate 40 --latency 20 --nemesis partition,kill --nemesis-interval 1
+shard-handover_targets = --latency-dist spiky --duplicate 0.3 --no-services --max-msgs-per-op 0.6 --must-serve every-node
+shard-dedup  = -w shards --node-count 3 --concurrency 20n --time-limit 10 --rate 40 --latency 20 --nemesis partition,kill,pause --nemesis-interval 1
+shard-dedup_targets = --retries 3 --latency-dist spiky --duplicate 0.3 --no-services --max-msgs-per-op 0.6 --must-serve every-node
 # Atomic commit. Keys are replaced after two appends, so that transactions on different keys can overlap. Only the final
 # reads see what became of a replaced key. Latency is spiky, or requests that are sent together would be atomic. Loss is
 # rare, because each lost message costs a transaction one of its client's five seconds. A client of a dead node waits for

@@ -11,6 +11,10 @@ mod causal_workload;
 mod known_bad;
 mod last_read;
 mod requirements;
+#[path = "../../../book/stages/shard-routing/src/lib.rs"]
+mod shard_routing;
+#[path = "../../../book/stages/shard-routing/workload.rs"]
+mod shards_workload;
 mod storms;
 mod table;
 #[path = "../outages/wrong/mod.rs"]

@@ -4,6 +4,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use common::{Message, Output};
 use runner::cluster::tasks::Program;
 use serde_json::json;
 use workbench::Stage;
@@ -12,6 +13,7 @@ use workbench::options::Options;
 use world::checker::Verdict;
 use world::workload::Results;
 
+use crate::after_faults::answering;
 use crate::known_bad::broadcast::{
     DropsEveryTenthValue, Flawless, NeverDeliversToOneNode, NeverRetries, RetriesInTheHandler,
     Server as Broadcast,
@@ -44,7 +46,7 @@ use crate::known_bad::transactions::versions::{
 };
 use crate::known_bad::unavailable::RejectsEverything;
 use crate::wrong::{ids, values};
-use crate::{causal, causal_workload, results};
+use crate::{causal, causal_workload, results, shard_routing, shards_workload};
 
 /// How many seeds `make watch` sweeps.
 const SEEDS: u64 = 100;
@@ -63,6 +65,7 @@ struct Requirement {
 
 fn all() -> Vec<Requirement> {
     drop(Stage::with_flags("", "").with_workload::<causal_workload::CausalBroadcast>());
+    drop(Stage::with_flags("", "").with_workload::<shards_workload::Shards>());
     let mut all = vec![];
     let mut add = |challenge, sentence, node, findings| {
         all.push(Requirement { challenge, sentence, node, findings });
@@ -110,6 +113,11 @@ fn all() -> Vec<Requirement> {
     add(challenge, "at most 20 messages", Program::of::<Hub<Sends<2>>>(), "server-msgs-per-op");
     add(challenge, "a median stable latency", Program::of::<Hub<Waits<950>>>(), median);
     add(challenge, "a median stable latency", now_and_then, max);
+
+    let challenge = "broadcast-overload";
+    let retries_all = Program::of::<Broadcast<Flawless>>();
+    add(challenge, "Everything that", Program::of::<Broadcast<NeverRetries>>(), lost);
+    add(challenge, "The overload ends", retries_all, "overloaded, lost, availability");
 
     let challenge = "causal-broadcast";
     let hides_values = changes::<causal::Server>("read_ok", |body| body["messages"] = json!([]));
@@ -235,6 +243,18 @@ fn all() -> Vec<Requirement> {
         "stalled-reconfiguration",
     );
 
+    let (challenge, routes) = ("shard-routing", Program::of::<shard_routing::Server>);
+    let forgets = changes::<shard_routing::Server>("get_ok", |body| body["values"] = json!([]));
+    let keeps_shards = answering(routes(), |_, request| {
+        (request["type"] == "move").then(|| json!({"type": "move_ok"}))
+    });
+    add(challenge, "Each key is linearizable", forgets, "model-violation");
+    add(challenge, "Only the owner", keeps_shards, "violation");
+    add(challenge, "Only moves", copying(routes()), "server-msgs-per-op");
+    add("shard-handover", "Everything that", routes(), "model-violation");
+    add("shard-handover", "Once the faults have ended", rejects(), "never-ok");
+    add("shard-dedup", "Everything that", routes(), "model-violation");
+
     let unreplicated = Program::of::<OneNode<Serial>>;
     let one_key = Program::of::<InLinKv<true>>;
     let challenge = "two-phase-commit";
@@ -261,6 +281,17 @@ fn all() -> Vec<Requirement> {
     add(challenge, "hot key", one_key(), "hot-key-share, availability");
     add(challenge, "Messages stay within", chatty, too_many);
     all
+}
+
+/// Makes `server` send a message to n0 for each client request.
+fn copying(server: Program) -> Program {
+    server.filtered(|message, send| {
+        if message.src.starts_with('c') {
+            let copy = Message::new(&message.dest, "n0", &json!({"type": "copy"})).unwrap();
+            send(Output::Message(copy));
+        }
+        (!message.body.get().contains("copy")).then_some(message)
+    })
 }
 
 impl Requirement {

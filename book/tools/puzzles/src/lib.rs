@@ -13,6 +13,7 @@
 mod puzzle;
 mod question;
 pub mod servers;
+mod workloads;
 
 pub use puzzle::Puzzle;
 pub use question::{SERVER_VARIABLE, ask};

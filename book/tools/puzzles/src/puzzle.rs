@@ -65,6 +65,7 @@ impl Puzzle {
     ///
     /// Fails if the scenario is invalid.
     pub fn start(&self) -> Result<Experiment, Error> {
+        crate::workloads::define_all();
         let name = format!("puzzles.toml, the start of {}", self.name);
         Experiment::read(ScenarioFile::new(name.as_str(), self.start.as_str()))
     }

@@ -28,6 +28,7 @@ pub mod solutions {
     pub mod random_ids;
     pub mod remembering_log;
     pub mod restarted_ids;
+    pub mod retry_budget;
     pub mod slow_echo;
     pub mod tree;
 

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::mem::{replace, take};
 use std::sync::Arc;
 
+use book_runs::servers::named;
 use common::{Handler, Mutex, Node, Result};
 use serde::{Deserialize, Serialize};
 
@@ -51,6 +52,14 @@ pub fn add(table: &mut Table) {
     table.wrong("retries with the next value only", node(&[WithTheNext]));
     table.wrong("sends all again after a missed heartbeat", node(&[Heartbeat]));
     table.unseen("gives up after 60 s", node(&[Tries(55)]));
+
+    table.challenge("broadcast-overload");
+    table.right("a batch for each peer, twice a second", named("batches"));
+    table.right("a retry budget for each peer", named("retry-budget"));
+    table.right("the tree with batches of 3e", named("broadcast-3e"));
+    table.right("sends all that it has to everybody, twice a second", node(&[Everything]));
+    table.wrong("gives up after three tries", node(&[Tries(3)]));
+    table.large("retries each value", node(&[Tries(usize::MAX)]));
 
     table.challenge("broadcast-3d");
     table.right("a star, without acks", node(&[Once, Star]));

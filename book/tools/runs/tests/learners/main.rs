@@ -18,6 +18,7 @@ mod races;
 mod raft;
 mod registers;
 mod saboteurs;
+mod shards;
 mod shrinking;
 mod store;
 mod transactions;
@@ -100,6 +101,7 @@ impl Table {
 }
 
 fn solutions(kinds: &[Is]) -> Vec<Solution> {
+    book_runs::workloads::define_all();
     let mut table = Table::default();
     for add in [
         echo::add,
@@ -109,6 +111,7 @@ fn solutions(kinds: &[Is]) -> Vec<Solution> {
         logs::add,
         transactions::add,
         store::add,
+        shards::add,
     ] {
         add(&mut table);
     }

@@ -26,6 +26,8 @@ fn every_simulation_on_a_page_is_run_by_a_test() {
     known.extend(SHRUNK);
     known.extend(crate::own_workloads::SHRUNK.map(|(.., command)| command));
     known.extend(crate::crashes::COMMANDS);
+    known.extend(crate::overload::COMMANDS);
+    known.extend(crate::sharding::SHRUNK.map(|(.., command)| command));
     known.extend(crate::consensus::COMMANDS);
     known.extend(crate::raft::COMMANDS);
     known.extend(electives::RUNS.iter().map(|(_, command, ..)| *command));

@@ -57,8 +57,14 @@ fn mutations_of_atomic_commit_print_what_the_book_shows() {
 }
 
 #[test]
+fn mutations_of_shard_migration_print_what_the_book_shows() {
+    run(|name| name.starts_with("shard-"));
+}
+
+#[test]
 fn all_other_mutations_print_what_the_book_shows() {
-    let above = ["ids-", "restart-", "quorum-", "paxos-", "raft-", "commit-", "percolator-"];
+    let above =
+        ["ids-", "restart-", "quorum-", "paxos-", "raft-", "commit-", "percolator-", "shard-"];
     run(|name| !above.iter().any(|prefix| name.starts_with(prefix)) && !is_log_or_txn(name));
 }
 

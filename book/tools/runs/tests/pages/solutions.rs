@@ -33,6 +33,7 @@ pub const RUNS: &[(&str, &str)] = &[
     ("batches-rate-100", "make simulate MODULE=batches FLAGS=\"--rate 100\" SEED=1"),
     ("acknowledged", "make simulate MODULE=acknowledged SEED=1"),
     ("tree", "make simulate MODULE=tree SEED=1"),
+    ("retry-budget", "make sweep MODULE=retry-budget SEEDS=20"),
     ("3d", "make simulate MODULE=broadcast-3d SEED=1"),
     ("3e", "make simulate MODULE=broadcast-3e SEED=1"),
     ("unique-tokens", "make sweep MODULE=unique-tokens SEEDS=10"),
@@ -64,6 +65,9 @@ pub const RUNS: &[(&str, &str)] = &[
     ("broadcast-restart-sweep", "make sweep MODULE=broadcast-restart SEEDS=200 FAULTS=any"),
     ("lock", "make sweep MODULE=lock SEEDS=100"),
     ("causal-broadcast", "make sweep MODULE=causal-broadcast SEEDS=100"),
+    ("shard-routing", "make sweep MODULE=shard-routing SEEDS=20"),
+    ("shard-handover", "make sweep MODULE=shard-handover SEEDS=20"),
+    ("shard-dedup", "make sweep MODULE=shard-dedup SEEDS=20"),
     ("one-key", "make simulate MODULE=one-key SEED=1"),
 ];
 

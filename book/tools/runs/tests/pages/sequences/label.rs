@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 pub fn label(body: &Json) -> String {
     let field = |name: &str| plain(&body[name]);
     match field("type").as_str() {
-        kind @ ("generate" | "read" | "acquire") => kind.to_owned(),
+        kind @ ("generate" | "read" | "acquire" | "get") => kind.to_owned(),
         "acquire_ok" => format!("token {}", field("token")),
         "read_ok" if body["value"]["token"].is_u64() => {
             format!("held by {}", body["value"]["token"])
@@ -29,6 +29,14 @@ pub fn label(body: &Json) -> String {
         "txn" => items(&body["txn"]).map(operation).collect::<Vec<_>>().join("\n"),
         "txn_ok" if items(&body["txn"]).any(|operation| operation[0] != "append") => {
             items(&body["txn"]).map(operation_with_result).collect::<Vec<_>>().join("\n")
+        }
+        "append" => format!("append {}", field("value")),
+        "get_ok" => field("values"),
+        "move" => format!("move to {}", field("to")),
+        "redirect" => format!("ask {}", field("owner")),
+        "install" => {
+            let epoch = body.get("epoch").map(|epoch| format!(", epoch {epoch}"));
+            format!("install {}{}", body["data"]["lists"]["0"], epoch.unwrap_or_default())
         }
         "append_entries" => "heartbeat".to_owned(),
         "ts_ok" => format!("timestamp {}", field("ts")),

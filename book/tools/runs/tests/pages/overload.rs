@@ -1,0 +1,63 @@
+//! What the chapter on overload shows.
+
+use book_runs::{mutations, servers};
+use runner::cluster::tasks::Program;
+use workbench::options::Options;
+use workbench::report::plots::load_plots;
+use workbench::sweep::judge_seed;
+use workbench::{Finding, Stage};
+
+use crate::{keep, make};
+
+pub const COMMANDS: [&str; 3] = [COLLAPSE, RECOVERY, CELL];
+
+const COLLAPSE: &str = "make simulate MODULE=broadcast-3c CHALLENGE=broadcast-overload SEED=1";
+const RECOVERY: &str = "make simulate MODULE=broadcast-overload SEED=1";
+
+/// One cell of the table that compares the retry policies.
+const CELL: &str = "make sweep MODULE=broadcast-3c CHALLENGE=broadcast-overload SEEDS=10 DRAW=no \
+                    FLAGS=\"--capacity 160\"";
+
+#[test]
+fn stage_3c_collapses_in_a_run_from_which_a_window_recovers() {
+    let [collapse, recovery] = [COLLAPSE, RECOVERY].map(|command| {
+        let make = make(command);
+        make.judged(&servers::named(make.module()), make.module())
+    });
+    assert_eq!(collapse.results.findings().first(), Some(&Finding::OVERLOADED));
+    assert_eq!(recovery.results.findings(), []);
+    keep("overload-3c.txt", collapse.printed().trim_start());
+    keep("overload-window.txt", recovery.printed().trim_start());
+    let [collapse, recovery] = [collapse, recovery].map(|run| load_plots(&run.finished()).unwrap());
+    keep("overload-queues.svg", &collapse[0].svg);
+    keep("overload-work.svg", &collapse[1].svg);
+    keep("overload-window-queues.svg", &recovery[0].svg);
+}
+
+#[test]
+fn each_policy_survives_more_than_the_previous_one() {
+    const CAPACITIES: [u32; 4] = [60, 80, 160, 320];
+    let policies = [
+        ("eager retries", mutations::named("eager-retries")),
+        ("constant backoff", mutations::named("constant-backoff")),
+        ("exponential backoff", servers::named("broadcast-3c")),
+        ("window", servers::named("broadcast-overload")),
+    ];
+    let row = |name: &str, cells: [u32; 4]| {
+        format!("{name:19}{}\n", cells.map(|cell| format!("{cell:6}")).concat())
+    };
+    let (mut table, mut totals) = (row("capacity", CAPACITIES), vec![]);
+    for (name, program) in policies {
+        let cells = CAPACITIES.map(|capacity| valid_runs(&program, capacity));
+        table += &row(name, cells);
+        totals.push(cells.iter().sum::<u32>());
+    }
+    assert!(totals.is_sorted_by(|worse, better| worse < better), "{table}");
+    keep("overload-policies.txt", &table);
+}
+
+fn valid_runs(program: &Program, capacity: u32) -> u32 {
+    let flags = format!("{} --capacity {capacity}", Stage::named("broadcast-overload").flags);
+    let options: Options = flags.parse().expect("flags");
+    (1..=10).map(|seed| u32::from(judge_seed(program, &options, seed).is_valid())).sum()
+}
