@@ -47,7 +47,7 @@ impl<W: Workload> Client<W> {
 
     /// Sends `request` to `node`, and waits for the reply, at most a minute. A later reply is ignored.
     ///
-    /// The operation fails at once if there is no such node, or if it has already made 1,000 attempts.
+    /// The operation ends at once, with an unknown outcome, if there is no such node or it has made 1,000 attempts.
     pub async fn rpc(
         &mut self,
         node: &str,
