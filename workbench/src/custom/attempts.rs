@@ -17,10 +17,11 @@ use std::rc::Rc;
 use std::task::{Context, Waker};
 use std::time::Duration;
 
+use common::ErrorCode;
 use serde_json::{Map, Value as Json};
 use world::json::fields::{Fields, without_place};
 use world::record::history::{Failure, Kind, Value};
-use world::text::cut;
+use world::text::{counted, cut};
 use world::workload::client::{NextStep, Route};
 use world::workload::custom::ANSWERED_BY;
 use world::workload::{self as internal, ClientStep, MalformedReply, Request};
@@ -62,11 +63,13 @@ impl<W: Workload> CustomClient<W> {
         let Some(operation) = &mut self.operation else { return last };
         if operation.future.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_ready() {
             let has_given_up = operation.mailbox.borrow().has_given_up;
-            return self.finish(if has_given_up {
-                Err((Kind::Fail, Failure::Timeout))
-            } else {
-                last
-            });
+            let last = match last {
+                Ok(ClientStep::Done(Value::Json(response))) if has_given_up => {
+                    Err((Kind::Fail, gave_up(operation.attempts, &response)))
+                }
+                last => last,
+            };
+            return self.finish(last);
         }
         let request = operation.mailbox.borrow_mut().request.take();
         let (name, request, timeout) = request.expect("`invoke` may await only `Client::rpc`");
@@ -164,6 +167,12 @@ impl<W: Workload> internal::Client for CustomClient<W> {
         }
         self.poll(step)
     }
+}
+
+fn gave_up(attempts: u32, last: &Json) -> Failure {
+    let kind = last["type"].as_str().unwrap_or_default();
+    let text = format!("the client still got {kind} after {}", counted(attempts, "attempt"));
+    Failure::Reply { code: serde_json::json!(ErrorCode::TemporarilyUnavailable), text }
 }
 
 fn typed<W: Workload>(request: &Request) -> W::Request {

@@ -65,8 +65,8 @@ impl<W: Workload> Client<W> {
         self.mailbox.borrow_mut().backoff = time.min(MAX_WAIT);
     }
 
-    /// Makes the operation end as a timeout, instead of with its last reply. Call this if that reply is no result, such
-    /// as a redirect. The operation counts as failed, unless one of its attempts has an unknown outcome.
+    /// Makes the operation end with error 11, instead of with its last response. Call this if that response is no result,
+    /// such as a redirect. The operation counts as failed, unless one of its attempts has an unknown outcome.
     pub fn give_up(&mut self) {
         self.mailbox.borrow_mut().has_given_up = true;
     }

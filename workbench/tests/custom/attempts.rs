@@ -117,6 +117,13 @@ fn a_redirect_to_an_unknown_node_is_reported_with_its_name() {
 }
 
 #[test]
+fn a_client_that_gives_up_on_redirects_is_not_reported_as_a_timeout() {
+    let printed = run("loop", 5).printed().split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(printed.contains("still got redirect after 5 attempts"), "{printed}");
+    assert!(!printed.contains("no answer in time"), "{printed}");
+}
+
+#[test]
 fn the_story_lists_the_attempts_of_an_operation() {
     let run = run("to-slow", 5);
     insta::assert_snapshot!(story(&run.whole_window(), &run.recording.history));

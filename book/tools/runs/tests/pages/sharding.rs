@@ -17,12 +17,12 @@ pub const SHRUNK: [(&str, &str, &str); 2] = [
     (
         "turn-shard-handover.txt",
         "shard-routing",
-        "make shrink MODULE=my-shards CHALLENGE=shard-handover SEED=1",
+        "make shrink MODULE=my-routing CHALLENGE=shard-handover SEED=1",
     ),
     (
         "turn-shard-dedup.txt",
         "shard-handover",
-        "make shrink MODULE=my-shards CHALLENGE=shard-dedup SEED=3",
+        "make shrink MODULE=my-handover CHALLENGE=shard-dedup SEED=3",
     ),
 ];
 
