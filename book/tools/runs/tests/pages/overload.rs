@@ -29,9 +29,17 @@ fn stage_3c_collapses_in_a_run_from_which_a_window_recovers() {
     keep("overload-3c.txt", collapse.printed().trim_start());
     keep("overload-window.txt", recovery.printed().trim_start());
     let [collapse, recovery] = [collapse, recovery].map(|run| load_plots(&run.finished()).unwrap());
-    keep("overload-queues.svg", &collapse[0].svg);
-    keep("overload-work.svg", &collapse[1].svg);
-    keep("overload-window-queues.svg", &recovery[0].svg);
+    keep("overload-queues.svg", &at_page_size(&collapse[0].svg));
+    keep("overload-work.svg", &at_page_size(&collapse[1].svg));
+    keep("overload-window-queues.svg", &at_page_size(&recovery[0].svg));
+}
+
+/// A plot is twice as large as its view box, which suits a window of its own, but not the text of a page.
+fn at_page_size(svg: &str) -> String {
+    let (start, rest) = svg.split_once(r#" width="800" height=""#).expect("a plot's size");
+    let (height, rest) = rest.split_once('"').expect("the end of the height");
+    let height = height.parse::<u32>().expect("a number") * 5 / 8;
+    format!(r#"{start} width="500" height="{height}"{rest}"#)
 }
 
 #[test]
