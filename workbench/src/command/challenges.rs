@@ -10,7 +10,7 @@ use super::exit::{HELP_WIDTH, print};
 use crate::challenge::{CONSENSUS_CHALLENGES, Catalogue};
 use crate::options::Options;
 
-const HEADINGS: [&str; 6] = ["CHALLENGE", "WORKLOAD", "NODES", "OPS/S", "LATENCY", "FAULTS"];
+const HEADINGS: [&str; 6] = ["CHALLENGE", "WORKLOAD", "NODES", "RATE", "LATENCY", "FAULTS"];
 
 /// Lists the challenges, or shows one challenge's flags and targets
 #[derive(Args)]

@@ -87,8 +87,14 @@ impl Session {
 
     fn review(&mut self, output: &Output) -> Attempt {
         rules::check_any_output(self, output);
-        let is_overloaded = ["was delayed by", "overload"].iter().any(|words| output.says(words));
-        self.expect(Rule::NeverBlamesItsOwnActions, !is_overloaded, output, "overloaded")
+        let signs = ["was delayed by", "machine is overloaded", "too much load"];
+        let is_delayed = signs.iter().any(|words| output.says(words));
+        self.expect(
+            Rule::NeverBlamesItsOwnActions,
+            !is_delayed,
+            output,
+            "the machine delayed the run",
+        )
     }
 
     /// The newest run or sweep. Their folders are named after their times.

@@ -134,6 +134,19 @@ fn an_outage_excuses_failures_on_request_and_only_while_it_lasts() {
 }
 
 #[test]
+fn an_outage_excuses_an_echo_that_arrives_between_a_restart_and_init() {
+    let verdict = |is_excused| {
+        let scenario = format!(
+            "workload = 'echo'\nnode-count = 1\nexcuse-outages = {is_excused}
+            steps = [{{ at = 1, kill = 'n0' }}, {{ at = 2, start = 'n0' }},
+            {{ at = 2.005, node = 'n0', op = 'echo', value = 1 }}, {{ at = 3, node = 'n0', op = 'echo', value = 2 }}]"
+        );
+        Stage::with_flags("", "").scenario::<echo::Server>(&scenario).results.verdict
+    };
+    assert_eq!([false, true].map(verdict), [Verdict::Invalid, Verdict::Valid]);
+}
+
+#[test]
 fn shrinking_removes_unneeded_faults() {
     let name = "ids::COUNTS_IN_MEMORY";
     let options = options(name, "--rate 10 --node-count 3 --nemesis partition,kill,pause");

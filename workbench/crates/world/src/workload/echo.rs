@@ -4,8 +4,8 @@
 //!
 //! The checker pairs each invocation in the history with its completion, and checks each pair separately. If the
 //! completion is `ok`, it must have the payload that was sent. Payloads are compared as JSON values, not as text.
-//! A `fail` is always an error, because the node definitely did not echo. An `info` is ignored, because its outcome is
-//! unknown.
+//! A `fail` is an error, because the node definitely did not echo, unless `--excuse-outages` excuses it. An `info` is
+//! ignored, because its outcome is unknown.
 //!
 //! ```text
 //! sent              completion              result
@@ -20,6 +20,7 @@
 //!
 //! The rules follow the checker in Maelstrom's `maelstrom.workload.echo`.
 
+use std::collections::BTreeSet;
 use std::io::{self, BufRead};
 use std::sync::Arc;
 
@@ -28,6 +29,7 @@ use rand::rngs::StdRng;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
+use crate::checker::unreachable::failed_operations;
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::json::fields::Fields;
@@ -67,7 +69,7 @@ impl Workload for Echo {
     }
 
     fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
-        Arc::new(check(input.history, input.nodes))
+        Arc::new(check(input.history, input.nodes, input.targets.excuse_outages))
     }
 }
 
@@ -125,14 +127,18 @@ pub struct EchoError {
     pub completion: Event,
 }
 
-fn check(history: &History, nodes: &NodeNames) -> EchoResults {
+fn check(history: &History, nodes: &NodeNames, excuses_outages: bool) -> EchoResults {
+    let excused: BTreeSet<usize> = failed_operations(history, nodes)
+        .filter(|failed| excuses_outages && failed.is_unreachable)
+        .map(|failed| failed.invoked.index)
+        .collect();
     let errors: Vec<EchoError> = history
         .pairs()
         .filter_map(|(operation, invocation, completion)| {
             let completion = completion?;
             let wrong = match completion.kind {
                 Kind::Ok => completion.value.json() != invocation.value.json(),
-                Kind::Fail => true,
+                Kind::Fail => !excused.contains(&invocation.index),
                 Kind::Info | Kind::Invoke => false,
             };
             wrong.then(|| EchoError {
