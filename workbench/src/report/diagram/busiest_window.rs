@@ -28,6 +28,7 @@ const MAX_CLIENT_MESSAGES: usize = 24;
 /// Chooses the most informative window of a run. If only some messages matter, also returns a `Subject` to select them.
 ///
 /// - If a violation is about a broadcast value, the window shows the messages that carry the value.
+/// - If a violation is about no particular message, as an overload is, the window starts when the violation does.
 /// - For any other violation, the window shows the failure, such as a wrong reply or a crash, and its causes.
 /// - Without a violation, the window starts at the first undelivered message. If all messages were delivered, it starts
 ///   at the first message between servers. If servers sent each other nothing, it starts at the first request.
@@ -60,6 +61,9 @@ pub(crate) fn window_of(
         if !subject.messages.is_empty() || !violation.events.is_empty() {
             let (window, subject) = with_causes(&messages, violation, subject);
             return (window, Some(subject));
+        }
+        if matches!(&violation.focus.messages, FocusMessages::Answers(none) if none.is_empty()) {
+            return (Window { from: violation.start, to: end(&messages, violation.start) }, None);
         }
     }
     let is_undelivered = |message: &&DiagramMessage| {
