@@ -303,8 +303,11 @@ impl Page {
         self.picture(name, true).await?;
         // The screenshot resized the window, so restore the view.
         self.look(self.view.get()).await?;
-        // The page may contain an animation that detects the new size in one frame and redraws in the next. Wait for
-        // that redraw.
+        self.wait_for_redraw().await
+    }
+
+    /// Waits until the page shows its last change. A script may detect a new size in one frame, and redraw in the next.
+    pub async fn wait_for_redraw(&self) -> Result<()> {
         for _ in 0..3 {
             self.run("new Promise(requestAnimationFrame)").await?;
         }

@@ -8,19 +8,24 @@ use browser_tests::{Browser, Page, Result, View};
 use crate::looks::Looks;
 
 crate::tests![
-    every_page_looks_right_in_every_view,
+    every_page_looks_right_on_a_phone,
+    every_page_looks_right_on_a_desktop,
     old_addresses_redirect_in_a_book_opened_from_files,
     every_replay_plays,
     a_replay_of_logs_marks_skipped_offsets,
     captions_and_buttons_are_on_one_screen_with_the_ring,
     compared_replays_are_side_by_side,
-    no_diagram_or_listing_is_cut_off_on_a_desktop,
     the_sidebar_unfolds_only_the_current_part,
-    a_phone_shows_whole_tables_and_whole_flags,
     a_theme_that_the_book_does_not_have_is_replaced,
-    callouts_link_both_ways,
     the_search_finds_partition,
 ];
+
+const SMALL_LAPTOP: View = View { width: 1280, height: 720, ..View::DESK };
+
+/// The start of the comment that `theme/figures.js` turns into a replay.
+const REPLAY_MARK: &str = "<!-- replay ";
+
+const UNFOLD: &str = "document.querySelectorAll('details').forEach((one) => { one.open = true })";
 
 /// The folder of the built book.
 pub fn folder() -> Result<PathBuf> {
@@ -45,23 +50,31 @@ fn pages() -> Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// The name for a page's screenshots.
-fn name(file: &std::path::Path) -> String {
-    file.file_stem().unwrap_or_default().to_string_lossy().into_owned()
+/// The pages whose HTML contains `text`.
+fn pages_with(text: &str) -> Result<Vec<PathBuf>> {
+    let mut files = pages()?;
+    files.retain(|file| fs::read_to_string(file).is_ok_and(|page| page.contains(text)));
+    Ok(files)
 }
 
-async fn every_page_looks_right_in_every_view(browser: &Browser) -> Result<()> {
+/// Checks every page in these views, with all of its folded content open. `more_problems` adds checks to the usual
+/// ones. They share this loop because loading the pages takes most of the time.
+async fn check_every_page(
+    browser: &Browser,
+    views: [View; 2],
+    mut more_problems: impl AsyncFnMut(&Page) -> Result<Vec<String>>,
+) -> Result<()> {
     let own = format!("file://{}/", folder()?.display());
-    let mut looks = Looks::new(browser, &[View::PHONE, View::DESK], &own);
+    let mut looks = Looks::new(browser, &[], &own);
     // One tab for each view: a new tab takes almost as long as loading a page.
-    for view in looks.views() {
+    for view in views {
         let mut page = browser.page(view).await?;
         for file in pages()? {
+            let name = format!("book-{}", file.file_stem().unwrap_or_default().display());
             page.open_file(&file, "").await?;
-            // Check collapsed content too.
-            page.run("document.querySelectorAll('details').forEach((one) => { one.open = true })")
-                .await?;
-            looks.check(&format!("book-{}", name(&file)), &mut page, view).await?;
+            page.run(UNFOLD).await?;
+            let more = more_problems(&page).await.map_err(|why| format!("{name}: {why}"))?;
+            looks.check(&name, &mut page, view, more).await?;
         }
         page.close().await?;
     }
@@ -69,10 +82,50 @@ async fn every_page_looks_right_in_every_view(browser: &Browser) -> Result<()> {
     Ok(())
 }
 
+/// Tables fit the screen, and no line breaks inside a flag.
+async fn every_page_looks_right_on_a_phone(browser: &Browser) -> Result<()> {
+    const TABLES_FIT: &str = "[...document.querySelectorAll('.table-wrapper')]\
+        .every((one) => one.scrollWidth <= one.clientWidth)";
+    const BROKEN_FLAGS: &str = r"[...document.querySelectorAll('main :not(pre) > code, main .flag')]
+        .flatMap((code) => [...code.childNodes])
+        .flatMap((text) => [...(text.data ?? '').matchAll(/(--|[A-Z]+=)[\w-]+/g)].filter((flag) => {
+            const range = new Range();
+            range.setStart(text, flag.index);
+            range.setEnd(text, flag.index + flag[0].length);
+            return range.getClientRects().length > 1;
+        })).map((flag) => `a line breaks inside ${flag[0]}`)";
+    check_every_page(browser, [View::PHONE, View::PHONE.dark()], async |page| {
+        page.wait_for(TABLES_FIT).await?;
+        page.evaluate(BROKEN_FLAGS).await
+    })
+    .await
+}
+
+/// No diagram or listing is cut off, although the sidebar is open. Every callout links to a callout with the same
+/// number, which links back.
+async fn every_page_looks_right_on_a_desktop(browser: &Browser) -> Result<()> {
+    const CUT_OFF: &str = "[...document.querySelectorAll('.picture .scroll, main pre > code')]\
+        .filter((one) => one.scrollWidth > one.clientWidth)\
+        .map((one) => `cut off: ${one.ariaLabel ?? one.textContent.split('\\n')[0]}`)";
+    const BROKEN_CALLOUTS: &str = "[...document.querySelectorAll('a.callout')].filter((link) => { \
+        const there = document.querySelector(link.getAttribute('href')); \
+        return !there || there.textContent !== link.textContent \
+            || there.getAttribute('href') !== '#' + link.id; \
+        }).map((link) => `does not link both ways: ${link.outerHTML}`)";
+    let mut count = 0;
+    check_every_page(browser, [SMALL_LAPTOP, View::DESK.dark()], async |page| {
+        count += page.evaluate::<usize>("document.querySelectorAll('a.callout').length").await?;
+        page.evaluate(&format!("{CUT_OFF}.concat({BROKEN_CALLOUTS})")).await
+    })
+    .await?;
+    assert!(count > 100, "only {count} callouts");
+    Ok(())
+}
+
 async fn every_replay_plays(browser: &Browser) -> Result<()> {
     let mut count = 0;
     let mut page = browser.page(View::DESK).await?;
-    for file in pages()? {
+    for file in pages_with(REPLAY_MARK)? {
         page.open_file(&file, "").await?;
         let replays: usize =
             page.evaluate("document.querySelectorAll('run-replay').length").await?;
@@ -113,7 +166,7 @@ async fn a_replay_of_logs_marks_skipped_offsets(browser: &Browser) -> Result<()>
 }
 
 /// The height of a small laptop's screen, minus the menu bar.
-const SCREEN: f64 = 720.0 - 50.0;
+const SCREEN: f64 = SMALL_LAPTOP.height as f64 - 50.0;
 
 /// The caption is next to the picture, and the buttons are on screen. Replays shown side by side
 /// are narrower, and therefore taller.
@@ -124,11 +177,10 @@ async fn captions_and_buttons_are_on_one_screen_with_the_ring(browser: &Browser)
             const top = replay.getBoundingClientRect().top; \
             return Math.max(bottom('.replay-story'), bottom('.replay-buttons')) - top; })";
     let mut count = 0;
-    let page = browser.page(View { width: 1280, height: 720, ..View::DESK }).await?;
-    for file in pages()? {
+    let page = browser.page(SMALL_LAPTOP).await?;
+    for file in pages_with(REPLAY_MARK)? {
         page.open_file(&file, "").await?;
-        page.run("document.querySelectorAll('details').forEach((one) => { one.open = true })")
-            .await?;
+        page.run(UNFOLD).await?;
         let heights: Vec<f64> = page.evaluate(HEIGHTS).await?;
         let high: Vec<&f64> = heights.iter().filter(|height| **height > SCREEN).collect();
         assert!(high.is_empty(), "{}: {high:?}", file.display());
@@ -143,7 +195,7 @@ async fn compared_replays_are_side_by_side(browser: &Browser) -> Result<()> {
         .map((replay) => replay.getBoundingClientRect()).map(({ left, top }) => [left, top])";
     let mut count = 0;
     let page = browser.page(View::DESK).await?;
-    for file in pages()? {
+    for file in pages_with("clock=side-by-side")? {
         page.open_file(&file, "").await?;
         let positions: Vec<[f64; 2]> = page.evaluate(POSITIONS).await?;
         for pair in positions.chunks(2) {
@@ -156,24 +208,6 @@ async fn compared_replays_are_side_by_side(browser: &Browser) -> Result<()> {
     page.close().await
 }
 
-/// The sidebar is open, and so is every folded solution, which leaves a listing the least room.
-async fn no_diagram_or_listing_is_cut_off_on_a_desktop(browser: &Browser) -> Result<()> {
-    const CUT_OFF: &str = "[...document.querySelectorAll('.picture .scroll, main pre > code')]\
-        .filter((one) => one.scrollWidth > one.clientWidth)\
-        .map((one) => one.ariaLabel ?? one.textContent.split('\\n')[0])";
-    let page = browser.page(View { width: 1280, ..View::DESK }).await?;
-    let mut cut_off = vec![];
-    for file in pages()? {
-        page.open_file(&file, "").await?;
-        page.run("document.querySelectorAll('details').forEach((one) => { one.open = true })")
-            .await?;
-        let found: Vec<String> = page.evaluate(CUT_OFF).await?;
-        cut_off.extend(found.iter().map(|start| format!("{}: {start}", name(&file))));
-    }
-    assert_eq!(cut_off, [""; 0]);
-    page.close().await
-}
-
 async fn the_sidebar_unfolds_only_the_current_part(browser: &Browser) -> Result<()> {
     const SHOWN: &str = "[...document.querySelectorAll('.sidebar a')]\
         .filter((link) => link.checkVisibility()).map((link) => link.textContent.trim())";
@@ -183,33 +217,6 @@ async fn the_sidebar_unfolds_only_the_current_part(browser: &Browser) -> Result<
     let is_shown = |title: &str| shown.iter().any(|link| link == title);
     assert!(is_shown("Broadcast 3d") && is_shown("IV. Consensus"), "{shown:?}");
     assert!(!is_shown("Quorums"), "{shown:?}");
-    page.close().await
-}
-
-async fn a_phone_shows_whole_tables_and_whole_flags(browser: &Browser) -> Result<()> {
-    const TABLES_FIT: &str = "[...document.querySelectorAll('.table-wrapper')]\
-        .every((one) => one.scrollWidth <= one.clientWidth)";
-    const BROKEN_FLAGS: &str = r"[...document.querySelectorAll('main :not(pre) > code, main .flag')]
-        .flatMap((code) => [...code.childNodes])
-        .flatMap((text) => [...(text.data ?? '').matchAll(/(--|[A-Z]+=)[\w-]+/g)].filter((flag) => {
-            const range = new Range();
-            range.setStart(text, flag.index);
-            range.setEnd(text, flag.index + flag[0].length);
-            return range.getClientRects().length > 1;
-        })).map((flag) => flag[0])";
-    let page = browser.page(View::PHONE).await?;
-    for file in pages()? {
-        page.open_file(&file, "").await?;
-        page.run("document.querySelectorAll('details').forEach((one) => { one.open = true })")
-            .await?;
-        page.wait_for(TABLES_FIT).await.map_err(|why| format!("{}: {why}", file.display()))?;
-        assert_eq!(
-            page.evaluate::<Vec<String>>(BROKEN_FLAGS).await?,
-            [""; 0],
-            "{}",
-            file.display()
-        );
-    }
     page.close().await
 }
 
@@ -228,25 +235,6 @@ async fn a_theme_that_the_book_does_not_have_is_replaced(browser: &Browser) -> R
         page.close().await?;
     }
     Ok(())
-}
-
-/// Every callout links to a callout with the same number, which links back.
-async fn callouts_link_both_ways(browser: &Browser) -> Result<()> {
-    const BROKEN: &str = "[...document.querySelectorAll('a.callout')].filter((link) => { \
-        const there = document.querySelector(link.getAttribute('href')); \
-        return !there || there.textContent !== link.textContent \
-            || there.getAttribute('href') !== '#' + link.id; \
-        }).map((link) => link.outerHTML)";
-    let mut count = 0;
-    let page = browser.page(View::DESK).await?;
-    for file in pages()? {
-        page.open_file(&file, "").await?;
-        let broken: Vec<String> = page.evaluate(BROKEN).await?;
-        assert_eq!(broken, [""; 0], "{}", file.display());
-        count += page.evaluate::<usize>("document.querySelectorAll('a.callout').length").await?;
-    }
-    assert!(count > 50, "only {count} callouts");
-    page.close().await
 }
 
 async fn the_search_finds_partition(browser: &Browser) -> Result<()> {
