@@ -38,7 +38,9 @@ set -- $earlier sweep=target/debug/examples/servers "long sweep=target/sweep/exa
 # As workbench/crates/make/src/pgo.rs does it, except that one program learns from all challenges.
 platform=$(dirname "$(rustc --print target-libdir)")
 PATH=$platform/bin:$PATH
-if command -v llvm-profdata >/dev/null; then
+# The format of a profile changes with LLVM's major version.
+llvm=$(rustc -vV | sed -n 's/^LLVM version: \([0-9]*\).*/\1/p')
+if llvm-profdata --version 2>/dev/null | grep -q "LLVM version $llvm\."; then
     host=$(basename "$platform")
     trained=target/$host/sweep/examples/servers
     RUSTFLAGS=-Cprofile-generate $servers --profile sweep --target "$host" $without_assertions
