@@ -18,15 +18,20 @@
         code.replaceChildren(...parts);
     }
 
-    // A table that is too wide shows the cells of a row one below the other, each with its column's heading.
+    // A sentence is hard to read in a column that has room for only a word or two per line. A hidden cell has no width.
+    const isSqueezed = cell => cell.textContent.length > 60 && cell.clientWidth > 0 && cell.clientWidth < 130;
+
+    // A table that is too wide, or has a squeezed cell, shows the cells of a row one below the other, each with its
+    // column's heading.
     for (const frame of document.querySelectorAll('.table-wrapper')) {
         const headings = frame.querySelectorAll('th');
-        for (const cell of frame.querySelectorAll('td')) {
+        const cells = [...frame.querySelectorAll('td')];
+        for (const cell of cells) {
             cell.dataset.heading = headings[cell.cellIndex]?.textContent ?? '';
         }
         const fit = () => {
             frame.classList.remove('stacked');
-            frame.classList.toggle('stacked', frame.scrollWidth > frame.clientWidth);
+            frame.classList.toggle('stacked', frame.scrollWidth > frame.clientWidth || cells.some(isSqueezed));
         };
         fit();
         // In the next frame: an observer must not resize what it observes.
