@@ -65,7 +65,7 @@ bench-sweeps:
 fuzz:
 	@$(check_variables)
 	@$(CARGO) fuzz --version >/dev/null 2>&1 || \
-		{ echo 'cargo-fuzz is not installed. Run `cargo install cargo-fuzz`, which needs a C++ compiler' >&2; exit 1; }
+		{ echo 'cargo-fuzz is not installed. Run `cargo install --locked cargo-fuzz`, which needs a C++ compiler' >&2; exit 1; }
 	$(foreach name,$(or $(FUZZ_TARGETS),wire node stdout edn),mkdir -p workbench/fuzz/found/$(name) && \
 		RUSTC_BOOTSTRAP=1 $(CARGO) fuzz run --fuzz-dir workbench/fuzz $(name) \
 		workbench/fuzz/found/$(name) workbench/fuzz/corpus/$(name) -- \
