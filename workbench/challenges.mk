@@ -51,7 +51,7 @@ causal-broadcast_targets = --availability total
 ids-restart  = -w unique-ids --node-count 3 --concurrency 100n --time-limit 20 --rate 100 --nemesis partition,kill,pause --nemesis-interval 0.5
 ids-restart_targets = --availability total --excuse-outages --must-serve every-node
 broadcast-restart = -w broadcast --node-count 5 --concurrency 6n --time-limit 20 --rate 10 --nemesis partition,kill,pause --nemesis-interval 1
-broadcast-restart_targets = --strict --availability total --excuse-outages --must-serve every-node
+broadcast-restart_targets = --strict --availability total --excuse-outages --must-serve every-node --races long-fault,sudden-kill
 # Primary-backup. In the first two challenges, the only fault is the liveness check, which cuts off one node. The first
 # has no latency, because asynchronous replication loses whatever is in flight. Its extra microsecond moves the cut to
 # the simulator's next tick, so that a request in the last millisecond is replicated too.
@@ -62,7 +62,6 @@ backup-sync_targets = --liveness 5 --max-service-bytes 0
 # The services have room for a view, but not for the lists.
 backup-views = -w txn-list-append --node-count 3 --concurrency 10n --time-limit 20 --rate 20 --latency 10 --key-count 2 --max-writes-per-key 256 --nemesis partition,kill,pause --nemesis-interval 3
 backup-views_targets = --liveness 5 --churn --consensus --max-service-bytes 300
-broadcast-restart_targets = --strict --availability total --excuse-outages --must-serve every-node --races long-fault,sudden-kill
 # Consensus. With --churn, the seeds of a sweep are short runs with frequent faults, and --consensus adds races. A
 # single run is as written here.
 quorum       = -w lin-kv --node-count 5 --concurrency 4n --time-limit 20 --rate 30 --latency 10 --nemesis partition --nemesis-interval 3
