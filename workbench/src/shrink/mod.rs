@@ -3,7 +3,7 @@
 //! The run's operations and faults are first written out as an editable scenario. A scenario with its flags and seed is
 //! a *case*. Each attempt removes or simplifies something in the case, and simulates the result in virtual time. The
 //! change is kept only if the run still has the same [`FailureKind`], so the result is always a run that was seen to
-//! fail. The kind of failure can change in just one situation: see [`Shrunk::failure`]. The `symptoms` module
+//! fail. The kind of failure can change in just two situations: see [`Shrunk::failure`]. The `symptoms` module
 //! rejects runs that have the same kind of failure for another reason.
 //!
 //! The first attempts are the coarsest: they keep only the operations involved in a violation, or remove a whole kind
@@ -96,8 +96,9 @@ const MAX_SCENARIO_LINES: usize = 40;
 pub struct Shrunk {
     /// The flags, seed and scenario of the run.
     pub case: Case,
-    /// How the run fails. The original run failed in the same way, with one exception. If a reconfiguration stalled,
+    /// How the run fails. The original run failed in the same way, with two exceptions. If a reconfiguration stalled,
     /// the shrinker tries to remove it. If the cluster still gets stuck, the failure becomes a failed liveness check.
+    /// And a violation in the race `late-request` may be replaced by another violation that a short run can show.
     pub failure: FailureKind,
     /// A description of the original run's size.
     pub from: String,

@@ -108,9 +108,18 @@ impl<J: Judge> Search<J> {
         self.run_candidate(case, planned)
     }
 
-    /// Like `keep_if_fails`, for a case built from scratch. The budget isn't charged for copying the best case.
-    pub(super) fn keep_new_case_if_fails(&mut self, case: Case) -> Result<bool, Over> {
-        Ok(!self.is_pointless(&case) && self.run_candidate(case, &[])? == Some(self.failure))
+    /// Like `attempt`, for a case built from scratch. The budget isn't charged for copying the best case.
+    pub(super) fn attempt_new_case(&mut self, case: Case) -> Result<Option<FailureKind>, Over> {
+        if self.is_pointless(&case) { Ok(None) } else { self.run_candidate(case, &[]) }
+    }
+
+    /// Runs the best case again, and returns its recording.
+    pub(super) fn replay_best(&mut self) -> Option<Box<Recording>> {
+        let Attempt::Failed(.., recording) = self.judge.attempt(&self.best, &[]) else {
+            return None;
+        };
+        self.remember(&recording);
+        Some(recording)
     }
 
     fn run_candidate(

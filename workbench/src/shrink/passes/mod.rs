@@ -3,6 +3,7 @@
 mod clocks;
 mod faults;
 mod holds;
+mod late_requests;
 mod latencies;
 mod nodes;
 mod operations;
@@ -16,7 +17,7 @@ use world::record::recording::Recording;
 use self::suspects::SUSPECTS;
 use crate::shrink::MAX_RUNS;
 use crate::shrink::case::Case;
-use crate::shrink::judge::{Attempt, Judge};
+use crate::shrink::judge::Judge;
 use crate::shrink::search::{Over, Search};
 
 /// The maximum number of times that the passes in `REFINEMENTS` are repeated.
@@ -25,10 +26,12 @@ const MAX_CYCLES: usize = 16;
 /// A result with this many operations is worth another search.
 const LARGE: usize = 12;
 
-/// How many random schedules of a chaotic run's suspects are tried before the other passes. A schedule removes nothing
-/// unless it fails, so the remaining schedules wait until those passes have left too many operations.
-const EARLY_SCHEDULES: u64 = 50;
-const MAX_SCHEDULES: u64 = 1_200;
+/// How many random schedules of a chaotic run's suspects have been tried before the coarse passes, before the removal of
+/// single operations, and at the end. A schedule costs little, but it removes nothing unless it fails.
+const SCHEDULES: [usize; 3] = [50, 400, 1_200];
+
+/// How many schedules are tried for any other run, if too few of its operations can be removed.
+const FALLBACK_SCHEDULES: usize = 300;
 
 /// Tries simpler versions of the smallest failing run so far, and keeps the versions that still fail.
 pub type Pass<J> = fn(&mut Search<J>) -> Result<(), Over>;
@@ -77,8 +80,7 @@ impl<J: Judge> Search<J> {
         let mut before = usize::MAX;
         while (LARGE..before).contains(&self.best.operations().len()) {
             before = self.best.operations().len();
-            let Attempt::Failed(.., recording) = self.judge.attempt(&self.best, &[]) else { break };
-            self.remember(&recording);
+            let Some(recording) = self.replay_best() else { break };
             self.narrow(&recording)?;
             self.refine(MAX_CYCLES)?;
         }
@@ -89,47 +91,44 @@ impl<J: Judge> Search<J> {
     fn narrow(&mut self, first: &Recording) -> Result<(), Over> {
         let original = self.best.clone();
         let is_chaotic = original.is_chaotic();
-        let is_rescheduled = match is_chaotic {
-            true => self.reschedule_suspects(&original, first, 1..=EARLY_SCHEDULES)?,
-            false => {
-                self.needs_late_requests()?
-                    && self.reschedule_suspects(&original, first, 1..=MAX_SCHEDULES)?
-            }
+        let reschedule = |search: &mut Self, numbers| {
+            Ok(is_chaotic && search.reschedule_suspects(&original, first, numbers)?)
         };
-        if !is_rescheduled {
+        let [early, middle, late] = SCHEDULES;
+        if !reschedule(self, 0..early)? && !self.resample_late_requests(first)? {
             self.keep_first_that_fails(original.with_fewer_checks(self.failure, &first.history))?;
             self.keep_if_fails(self.best.with_faults_by_name(first.faults.clone()))?;
             self.isolate_reconfigurations()?;
             self.make_latency_constant()?;
         }
-        let is_stuck = !self.remove_in_bulk()? && self.is_long();
-        if is_chaotic && self.best.operations().len() > SUSPECTS {
-            if self.reschedule_suspects(&original, first, EARLY_SCHEDULES + 1..=MAX_SCHEDULES)? {
-                self.remove_in_bulk()?;
-            }
-        } else if is_stuck && !original.has_late_requests() {
-            self.reschedule_suspects(&original, first, 1..=MAX_SCHEDULES / 4)?;
+        self.remove_coarsely()?;
+        let tried = if self.is_long() { middle } else { early };
+        if reschedule(self, early..tried)? {
+            self.remove_coarsely()?;
+        }
+        let is_stuck = !self.remove_operations()? && self.is_long();
+        if self.best.operations().len() > SUSPECTS && reschedule(self, tried..late)? {
+            self.remove_coarsely()?;
+            self.remove_operations()?;
+        } else if is_stuck && !is_chaotic && !original.has_late_requests() {
+            self.reschedule_suspects(&original, first, 0..FALLBACK_SCHEDULES)?;
             self.name_latencies()?;
         }
         Ok(())
     }
 
-    /// Whether the run is long, and passes without its late messages. Such a failure depends on the timing of every
-    /// earlier message, so schedules are much cheaper than the other passes.
-    fn needs_late_requests(&mut self) -> Result<bool, Over> {
-        Ok(self.best.has_late_requests()
-            && self.is_long()
-            && !self.keep_if_fails(self.best.without_latency())?)
-    }
-
-    /// Removes kinds of fault, periods and operations. Returns false if the removal of operations ran out of attempts.
-    fn remove_in_bulk(&mut self) -> Result<bool, Over> {
-        const PATIENCE: usize = 200;
+    /// Removes whole kinds of fault, and periods of the run. That takes only a few dozen attempts.
+    fn remove_coarsely(&mut self) -> Result<(), Over> {
         self.drop_kinds_of_faults()?;
         self.cut_at_failure()?;
         self.name_latencies()?;
         self.pin_operations()?;
-        self.zoom_in()?;
+        self.zoom_in()
+    }
+
+    /// Removes operations in bulk, and then one by one. Returns false if that ran out of attempts.
+    fn remove_operations(&mut self) -> Result<bool, Over> {
+        const PATIENCE: usize = 200;
         self.narrow_to_failure()?;
         self.start_with_few()?;
         self.try_single_nodes()?;
@@ -170,6 +169,7 @@ mod tests {
     use super::*;
     use crate::options::Options;
     use crate::shrink::failure::FailureKind;
+    use crate::shrink::judge::Attempt;
     use crate::shrink::simulator::{Simulator, attempt};
 
     #[test]

@@ -17,7 +17,7 @@
 //! Other schedules delay one of n0's messages instead, or let the suspects race without any fault. Each schedule is so
 //! short that dozens of them cost less than one attempt at the original run.
 
-use std::ops::RangeInclusive;
+use std::ops::Range;
 use std::time::Duration;
 
 use rand::RngExt;
@@ -68,22 +68,32 @@ impl<J: Judge> Search<J> {
         &mut self,
         original: &Case,
         first: &Recording,
-        numbers: RangeInclusive<u64>,
+        numbers: Range<usize>,
     ) -> Result<bool, Over> {
-        let clues = clues_in_history(original, self.failure, first);
-        let with_fewer_checks = original.with_fewer_checks(self.failure, &first.history);
-        let whole = with_fewer_checks.as_ref().unwrap_or(original);
-        let mut scheduler = Scheduler::new(whole, &first.delays, self.failure);
-        let operations = whole.operations();
-        for seed in 1..=*numbers.end() {
-            let suspects = suspects(&operations, &clues, &mut scheduler.rng);
-            let case = Case { seed, ..scheduler.schedule(suspects) };
-            if numbers.contains(&seed) && self.keep_new_case_if_fails(case)? {
+        for case in schedules(original, self.failure, first).skip(numbers.start).take(numbers.len()) {
+            if self.attempt_new_case(case)? == Some(self.failure) {
                 return Ok(true);
             }
         }
         Ok(false)
     }
+}
+
+/// An endless sequence of random schedules of the suspects in `original`, whose recording is `first`.
+pub(super) fn schedules(
+    original: &Case,
+    failure: FailureKind,
+    first: &Recording,
+) -> impl Iterator<Item = Case> + use<> {
+    let clues = clues_in_history(original, failure, first);
+    let with_fewer_checks = original.with_fewer_checks(failure, &first.history);
+    let whole = with_fewer_checks.as_ref().unwrap_or(original);
+    let mut scheduler = Scheduler::new(whole, &first.delays, failure);
+    let operations = whole.operations();
+    (1..).map(move |seed| {
+        let suspects = suspects(&operations, &clues, &mut scheduler.rng);
+        Case { seed, ..scheduler.schedule(suspects) }
+    })
 }
 
 /// Chooses the operations for one schedule. Takes the operations of a random violation, and adds nearby operations.

@@ -77,6 +77,7 @@ fn add_commit_record(table: &mut Table) {
     table.wrong("doesn't record an abort", locks(&[AbortIsNotRecorded]));
     table.wrong("never aborts the holder", locks(&[NeverAborts]));
     table.wrong("always rolls back", locks(&[AlwaysRollsBack]));
+    table.wrong("a read-only transaction skips the record", locks(&[ReadOnlySkipsRecord]));
     table.wrong("acknowledges an aborted transaction", locks(&[AcknowledgesAborted]));
     table.wrong("retries with the same ID", locks(&[RetriesWithSameId]));
     table.wrong("takes a timeout for a failure", locks(&[TimeoutMeansAborted]));
@@ -209,19 +210,31 @@ fn a_late_proposal_recreates_a_deleted_record_and_commits_half_a_transaction() {
     assert!(printed.contains("read key 1 = [], read key 2 = [1]"), "{printed}");
 }
 
-/// The first failures of these bugs have many late messages, and don't shrink to the size that the table requires.
+/// Two servers that delete the record of an aborted transaction.
+fn deleting_servers() -> [Solution; 2] {
+    let twisted = twisted::<locks::Server, Twist>(&[CommitRecord, DeletesAbortedRecord]);
+    let (challenge, does) = ("commit-record", "deletes an aborted record");
+    [mutations::named("commit-deletes-record"), twisted]
+        .map(|program| Solution { challenge, does, program, is: Is::Wrong })
+}
+
+/// Tries only the races, because this bug needs dozens of seeds.
 #[test]
-fn late_requests_expose_a_deleted_or_skipped_record() {
-    let options = server("commit-record: no-wait").options();
-    let with = twisted::<locks::Server, Twist>;
-    for wrong in [
-        mutations::named("commit-deletes-record"),
-        with(&[CommitRecord, DeletesAbortedRecord]),
-        with(&[CommitRecord, ReadOnlySkipsRecord]),
-    ] {
-        let mut races = WATCHED.rev().filter(|seed| seed.is_multiple_of(4));
-        assert!(races.any(|seed| !judge_seed(&wrong, &options, seed).is_valid()));
+fn late_requests_expose_a_deleted_record() {
+    for wrong in deleting_servers() {
+        let (options, mut races) =
+            (wrong.options(), WATCHED.rev().filter(|seed| seed.is_multiple_of(4)));
+        assert!(races.any(|seed| !judge_seed(&wrong.program, &options, seed).is_valid()));
     }
+}
+
+/// Delta debugging alone leaves about a hundred operations of this run.
+#[test]
+fn a_failure_among_many_late_requests_shrinks_to_a_small_run() {
+    let wrong = server("commit-record: a read-only transaction skips the record");
+    let seed = wrong.first_failing(WATCHED).expect("a failing seed").seed;
+    assert!(wrong.options().for_seed(seed).introduction().contains("late request"));
+    assert!(wrong.smallest(seed) <= SMALL);
 }
 
 #[test]
@@ -242,7 +255,9 @@ fn correct_designs_are_valid() {
 #[test]
 #[ignore = "measures: prints the first failing seed of each bug, and the size of its smallest run"]
 fn only_the_bugs_that_pages_name_pass() {
-    assert_only_unseen_pass(servers(&[Is::Wrong, Is::Large, Is::Unseen]), WATCHED, SMALL);
+    let mut wrong = servers(&[Is::Wrong, Is::Large, Is::Unseen]);
+    wrong.extend(deleting_servers());
+    assert_only_unseen_pass(wrong, WATCHED, SMALL);
 }
 
 #[test]
