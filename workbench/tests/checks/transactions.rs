@@ -256,10 +256,12 @@ fn an_append_is_called_lost_only_if_its_list_continues_without_it() {
     assert!(unread.contains("The lost write (G0-realtime)"), "{unread}");
     let read_once = explain(json!([append(7), read(&[7]), append(8), read(&[8])]));
     assert!(read_once.contains("A lost write: the append of 7 to key 1"), "{read_once}");
+    let healed = explain(json!([append(7), append(8), read(&[8]), read(&[7]), read(&[8])]));
+    assert!(healed.contains("A lost write: the append of 7 to key 1"), "{healed}");
 
     let stale = json!([append(7), append(8), read(&[7])]);
     let misordered = json!([append(7), append(8), read(&[8, 7])]);
-    let split_brain = json!([append(7), append(8), read(&[8]), read(&[7]), read(&[8])]);
+    let split_brain = json!([append(7), append(8), read(&[8]), read(&[7])]);
     for text in [stale, misordered, split_brain].map(explain) {
         assert!(!text.contains("lost write"), "{text}");
     }

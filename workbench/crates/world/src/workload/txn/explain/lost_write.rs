@@ -36,7 +36,8 @@ impl Transactions {
         let reads = || self.reads().filter(|(_, key, _)| *key == self.known.values[element].key);
         let showing = reads().filter(|(.., list)| list.contains(&element));
         let last = showing.filter_map(|(read, ..)| self.all[read.transaction].completed).max();
-        let skip = reads().find(|(.., list)| !list.contains(&element) && list.iter().any(is_later));
-        skip.is_some_and(|(read, ..)| Some(self.all[read.transaction].invoked) > last)
+        let mut skipping =
+            reads().filter(|(.., list)| !list.contains(&element) && list.iter().any(is_later));
+        skipping.any(|(read, ..)| Some(self.all[read.transaction].invoked) > last)
     }
 }
