@@ -61,7 +61,7 @@ backup-sync  = -w txn-list-append --node-count 3 --concurrency 20n --time-limit 
 backup-sync_targets = --liveness 5 --max-service-bytes 0
 # The services have room for a view, but not for the lists.
 backup-views = -w txn-list-append --node-count 3 --concurrency 10n --time-limit 20 --rate 20 --latency 10 --key-count 2 --max-writes-per-key 256 --nemesis partition,kill,pause --nemesis-interval 3
-backup-views_targets = --liveness 5 --churn --consensus --max-service-bytes 300
+backup-views_targets = --liveness 5 --churn --consensus --max-service-bytes 300 --races brief-rejoin
 # Consensus. With --churn, the seeds of a sweep are short runs with frequent faults, and --consensus adds races. A
 # single run is as written here.
 quorum       = -w lin-kv --node-count 5 --concurrency 4n --time-limit 20 --rate 30 --latency 10 --nemesis partition --nemesis-interval 3

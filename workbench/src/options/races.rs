@@ -171,6 +171,7 @@ impl Options {
             Reelection => (2, guess, 30 * guess),
             InterruptedSaves => (2, guess.max(400), 24 * guess.max(400)),
             LateDuplicate => (2, 400, 6_000),
+            BriefRejoin => (25, guess.max(600), 20 * guess.max(600)),
             SlowLink => (2, guess, (60 * guess).clamp(30_000, 60_000)),
             _ => (2, guess, (16 * guess).max(8_000)),
         };

@@ -94,9 +94,9 @@ fn a_race_and_its_scenario_have_the_same_journal_with_any_number_of_nodes() {
     for nodes in [3, 4, 7] {
         let flags = format!(
             "{CHURN} --consensus --nemesis partition,kill --draw --node-count {nodes} \
-             --races reelection,late-duplicate,interrupted-saves"
+             --races reelection,late-duplicate,interrupted-saves,brief-rejoin"
         );
-        for seed in SEEDS.filter(|seed| seed.is_multiple_of(4)).chain([3, 7, 11]) {
+        for seed in SEEDS.filter(|seed| seed.is_multiple_of(4)).chain([3, 7, 11, 15]) {
             let race = run::<NeedsMajority>(&flags, seed);
             assert_eq!(race.results.verdict, Verdict::Valid, "{nodes} nodes, seed {seed}");
             let written = run_scenario::<NeedsMajority>(&scenario(&flags, seed));

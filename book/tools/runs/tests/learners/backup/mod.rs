@@ -27,6 +27,7 @@ enum Bug {
     NeverFailsOver,
     ServesAlone,
     CopiesOnlyTheView,
+    RejoinsWithoutPendingView,
 }
 
 fn with(bugs: &'static [Bug]) -> Program {
@@ -46,6 +47,7 @@ pub fn add(table: &mut Table) {
     table.right("all bugs are switched off", with(&[]));
     table.wrong("the previous stage", named("backup-sync"));
     table.large("keeps the lists in lin-kv", named("one-key"));
+    table.wrong("adds a backup without a pending view", with(&[Bug::RejoinsWithoutPendingView]));
 }
 
 /// The servers that reach only the first, and only the first two checkpoints of `backup-async`.
@@ -76,5 +78,6 @@ fn each_bug_is_found_and_shrinks_to_at_most_five_operations() {
     table.wrong("assumes that a timed-out cas succeeded", with(&[Bug::TrustsATimeout]));
     table.wrong("never fails over", with(&[Bug::NeverFailsOver]));
     table.wrong("lets the in-sync set shrink to one node", with(&[Bug::ServesAlone]));
+    table.wrong("adds a backup without a pending view", with(&[Bug::RejoinsWithoutPendingView]));
     assert_only_unseen_pass(table.chosen(&[Is::Wrong]), 1..=1_000, 5);
 }

@@ -30,6 +30,29 @@ pub fn handover(plan: &mut Planner) {
     plan.wait(plan.timeout * 2);
 }
 
+/// Lets Right rejoin just long enough to catch up, so that it misses the write that follows. Then only Right can reach
+/// another node. It must not take over without that write, however recently the leader counted it as up to date.
+pub fn brief_rejoin(plan: &mut Planner) {
+    plan.start_round();
+    plan.isolate(Right);
+    plan.wait(plan.timeout * 2);
+    plan.heal();
+    plan.wait(plan.latency);
+    plan.wait_up_to(plan.timeout / 2);
+    plan.cut(&[(Left, Right), (Middle, Right)]);
+    plan.write(Left);
+    plan.settle();
+    plan.cut(&Group::pairs().filter(|pair| *pair != (Right, Middle)).collect::<Vec<_>>());
+    plan.wait(plan.timeout * 2);
+    plan.isolate(Left);
+    plan.wait(plan.timeout * 3);
+    plan.write(Right);
+    plan.settle();
+    plan.read(Right);
+    plan.heal();
+    plan.wait(plan.timeout);
+}
+
 /// Cuts Left off while the other groups write, and then reads from Left. The replies that Middle sent just before the
 /// cut are held until the read. A leader must not take those replies as proof that it still leads.
 pub fn late_replies(plan: &mut Planner) {

@@ -65,6 +65,9 @@ pub enum Race {
     /// Messages are slow, so that an election causes more downtime than `--max-downtime` allows. Finds needless
     /// elections, even in servers with short election timeouts.
     SlowElection,
+    /// A node that has missed writes is reachable for a moment, and then takes over. Finds leaders that count a
+    /// returning node as up to date too early.
+    BriefRejoin,
 }
 
 /// The settings of a run that a race needs in addition to the [`Draw`].
@@ -102,6 +105,7 @@ impl Race {
             Race::LateDuplicate => "late duplicate",
             Race::InterruptedSaves => "interrupted saves",
             Race::SlowElection => "slow election",
+            Race::BriefRejoin => "brief rejoin",
         }
     }
 
@@ -139,6 +143,7 @@ impl Race {
                 Race::Reelection => logs::reelection(&mut plan),
                 Race::LateDuplicate => logs::late_duplicate(&mut plan),
                 Race::InterruptedSaves => logs::interrupted_saves(&mut plan),
+                Race::BriefRejoin => logs::brief_rejoin(&mut plan),
                 // This race has no steps. It consists only of a high latency, which the caller sets.
                 Race::SlowElection => break,
             }
