@@ -70,7 +70,8 @@ impl<J: Judge> Search<J> {
         first: &Recording,
         numbers: Range<usize>,
     ) -> Result<bool, Over> {
-        for case in schedules(original, self.failure, first).skip(numbers.start).take(numbers.len()) {
+        let schedules = schedules(original, self.failure, first);
+        for case in schedules.skip(numbers.start).take(numbers.len()) {
             if self.attempt_new_case(case)? == Some(self.failure) {
                 return Ok(true);
             }

@@ -214,8 +214,12 @@ fn a_late_proposal_recreates_a_deleted_record_and_commits_half_a_transaction() {
 fn deleting_servers() -> [Solution; 2] {
     let twisted = twisted::<locks::Server, Twist>(&[CommitRecord, DeletesAbortedRecord]);
     let (challenge, does) = ("commit-record", "deletes an aborted record");
-    [mutations::named("commit-deletes-record"), twisted]
-        .map(|program| Solution { challenge, does, program, is: Is::Wrong })
+    [mutations::named("commit-deletes-record"), twisted].map(|program| Solution {
+        challenge,
+        does,
+        program,
+        is: Is::Wrong,
+    })
 }
 
 /// Tries only the races, because this bug needs dozens of seeds.
