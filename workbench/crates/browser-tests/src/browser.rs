@@ -1,17 +1,51 @@
 //! Chromium, started once for all tests.
 
-use chromiumoxide::{Browser as Chromium, BrowserConfig};
-use futures_util::StreamExt;
-use tempfile::TempDir;
-use tokio::task::JoinHandle;
+use std::fs::{self, File};
+use std::process::{Child, Command, Stdio};
 
+use serde_json::json;
+use tempfile::TempDir;
+
+use crate::devtools::Session;
 use crate::program::program;
 use crate::{Page, Result, View};
 
+/// Chromium reads commands from file descriptor 3, and writes to 4. This shell script moves stdin and stdout there.
+const WITH_PIPES: &str = r#"exec "$@" 3<&0 4>&1 </dev/null >&2"#;
+
+const FLAGS: &[&str] = &[
+    "--headless",
+    "--remote-debugging-pipe",
+    // Pages look the same on every machine.
+    "--disable-gpu",
+    "--force-color-profile=srgb",
+    "--hide-scrollbars",
+    "--lang=en-US",
+    // Pages run at full speed, even in a container with little shared memory.
+    "--disable-background-timer-throttling",
+    "--disable-backgrounding-occluded-windows",
+    "--disable-dev-shm-usage",
+    "--disable-hang-monitor",
+    "--disable-ipc-flooding-protection",
+    "--disable-renderer-backgrounding",
+    // The browser asks no questions, and contacts no server.
+    "--disable-background-networking",
+    "--disable-breakpad",
+    "--disable-component-extensions-with-background-pages",
+    "--disable-component-update",
+    "--disable-default-apps",
+    "--disable-extensions",
+    "--disable-sync",
+    "--enable-automation",
+    "--no-first-run",
+    "--password-store=basic",
+    "--use-mock-keychain",
+];
+
 /// A running Chromium with a temporary profile. Stop it with [`Browser::close`].
 pub struct Browser {
-    chromium: Chromium,
-    messages: JoinHandle<()>,
+    chromium: Child,
+    session: Session,
     // Dropping this field deletes the profile folder. We keep the field because Chromium writes there until it exits.
     _profile: TempDir,
 }
@@ -22,34 +56,37 @@ impl Browser {
     /// Fails if no browser is installed, or if it does not start.
     pub async fn start() -> Result<Browser> {
         let (program, profile) = (program()?, tempfile::tempdir()?);
-        let mut config = BrowserConfig::builder()
-            .chrome_executable(&program)
-            .user_data_dir(profile.path())
-            .arg("disable-gpu")
-            .arg("disable-component-update");
+        let log = profile.path().join("stderr.log");
+        let mut command = Command::new("sh");
+        command.args(["-c", WITH_PIPES, "sh"]).arg(&program).args(FLAGS);
+        command.arg(format!("--user-data-dir={}", profile.path().display()));
         // Chromium's sandbox does not work for root, the usual user in a container.
         if rustix::process::geteuid().is_root() {
-            config = config.no_sandbox();
+            command.arg("--no-sandbox");
         }
-        let launched = Chromium::launch(config.build()?).await;
-        let (chromium, mut handler) = launched.map_err(|error| {
-            let program = program.display();
-            format!("{program} does not start: {error}\nTo use another one: CHROMIUM=/path/to/it")
-        })?;
-        let messages = tokio::spawn(async move { while handler.next().await.is_some() {} });
-        Ok(Browser { chromium, messages, _profile: profile })
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(File::create(&log)?);
+        let mut chromium = command.spawn()?;
+        let pipes = chromium.stdin.take().zip(chromium.stdout.take());
+        let (commands, messages) = pipes.ok_or("the browser has no pipes")?;
+        let session = Session::connect(commands, messages);
+        if let Err(error) = session.call("Browser.getVersion", json!({})).await {
+            let (program, log) = (program.display(), fs::read_to_string(log)?);
+            let advice = "To use another one: CHROMIUM=/path/to/it";
+            return Err(format!("{program} does not start: {error}\n{log}{advice}").into());
+        }
+        Ok(Browser { chromium, session, _profile: profile })
     }
 
     /// Opens an empty page with the given window size and preferences.
     pub async fn page(&self, view: View) -> Result<Page> {
-        Page::new(self.chromium.new_page("about:blank").await?, view).await
+        Page::new(self.session.new_tab().await?, view).await
     }
 
     /// Closes Chromium, and waits for it to exit.
     pub async fn close(mut self) -> Result<()> {
-        self.chromium.close().await?;
-        self.chromium.wait().await?;
-        self.messages.abort();
+        // The browser may exit before it replies.
+        let _ = self.session.call("Browser.close", json!({})).await;
+        self.chromium.wait()?;
         Ok(())
     }
 }

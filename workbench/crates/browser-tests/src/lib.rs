@@ -1,7 +1,7 @@
 //! Support for browser tests: starts Chromium, opens pages and checks what they show.
 //!
-//! The `chromiumoxide` crate controls Chromium over the DevTools protocol. That protocol lets us observe errors and
-//! requests, press keys and emulate preferences, without a separate driver program.
+//! We control Chromium over the DevTools protocol. That protocol lets us observe errors and requests, press keys and
+//! emulate preferences, without a separate driver program.
 
 #![warn(missing_docs)]
 
@@ -9,6 +9,7 @@ use std::path::PathBuf;
 
 mod browser;
 mod checks;
+mod devtools;
 mod page;
 mod program;
 

@@ -4,27 +4,27 @@ use std::cell::Cell;
 use std::path::Path;
 use std::time::Duration;
 
-use chromiumoxide::cdp::browser_protocol::emulation::{
-    MediaFeature, SetDeviceMetricsOverrideParams, SetTouchEmulationEnabledParams,
-};
-use chromiumoxide::cdp::browser_protocol::input::{
-    DispatchKeyEventParams, DispatchKeyEventType as KeyType, DispatchTouchEventParams,
-    DispatchTouchEventType as TouchType, TouchPoint,
-};
-use chromiumoxide::cdp::browser_protocol::log::{EventEntryAdded, LogEntryLevel};
-use chromiumoxide::cdp::browser_protocol::network::{EnableParams, EventRequestWillBeSent};
-use chromiumoxide::cdp::js_protocol::runtime::{
-    ConsoleApiCalledType, EvaluateParams, EventConsoleApiCalled, EventExceptionThrown,
-    ExecutionContextId,
-};
-use chromiumoxide::keys::get_key_definition;
-use chromiumoxide::layout::Point;
-use chromiumoxide::listeners::EventStream;
-use chromiumoxide::page::ScreenshotParams;
-use futures_util::{FutureExt, StreamExt};
-use serde_json::Value as Json;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use serde::de::DeserializeOwned;
+use serde_json::{Value as Json, json};
+use tokio::time::{Instant, sleep};
 
+use crate::devtools::Session;
 use crate::{Result, built};
+
+/// The keys that type no character, with their key codes.
+const NAMED_KEYS: [(&str, u32); 9] = [
+    ("Tab", 9),
+    ("Enter", 13),
+    ("Escape", 27),
+    ("End", 35),
+    ("Home", 36),
+    ("ArrowLeft", 37),
+    ("ArrowUp", 38),
+    ("ArrowRight", 39),
+    ("ArrowDown", 40),
+];
 
 /// A window size and media preferences.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,49 +60,45 @@ impl View {
 
 /// A page in the browser. It collects errors and network requests from the moment it is opened.
 pub struct Page {
-    page: chromiumoxide::Page,
+    session: Session,
     view: Cell<View>,
-    /// The `iframe` that scripts run in after `enter_frame`, or `None` for the top-level document.
-    frame: Cell<Option<ExecutionContextId>>,
-    exceptions: EventStream<EventExceptionThrown>,
-    calls: EventStream<EventConsoleApiCalled>,
-    entries: EventStream<EventEntryAdded>,
-    requests: EventStream<EventRequestWillBeSent>,
+    /// The execution context of the `iframe` that scripts run in after `enter_frame`, or `None` for the top level.
+    frame: Cell<Option<u64>>,
 }
 
 impl Page {
-    pub(crate) async fn new(page: chromiumoxide::Page, view: View) -> Result<Page> {
-        page.enable_log().await?;
-        page.enable_runtime().await?;
-        page.execute(EnableParams::default()).await?;
-        let page = Page {
-            exceptions: page.event_listener().await?,
-            calls: page.event_listener().await?,
-            entries: page.event_listener().await?,
-            requests: page.event_listener().await?,
-            page,
-            view: Cell::new(view),
-            frame: Cell::new(None),
-        };
+    pub(crate) async fn new(session: Session, view: View) -> Result<Page> {
+        for domain in ["Log", "Network", "Page", "Runtime"] {
+            session.call(&format!("{domain}.enable"), json!({})).await?;
+        }
+        session.call("Page.setLifecycleEventsEnabled", json!({"enabled": true})).await?;
+        let page = Page { session, view: Cell::new(view), frame: Cell::new(None) };
         page.look(view).await?;
         Ok(page)
+    }
+
+    async fn send(&self, method: &str, params: Json) -> Result<()> {
+        self.session.call(method, params).await.map(drop)
     }
 
     /// Changes the window size and media preferences.
     pub async fn look(&self, view: View) -> Result<()> {
         self.view.set(view);
-        let (width, height) = (i64::from(view.width), i64::from(view.height));
-        // Turn mobile emulation off, because it would shrink an overly wide page instead of letting it scroll sideways.
-        let metrics = SetDeviceMetricsOverrideParams::new(width, height, 1.0, false);
-        self.page.execute(metrics).await?;
+        self.resize(view.width, view.height).await?;
         let scheme = if view.dark { "dark" } else { "light" };
         let motion = if view.reduced_motion { "reduce" } else { "no-preference" };
-        let features = vec![
-            MediaFeature::new("prefers-color-scheme", scheme),
-            MediaFeature::new("prefers-reduced-motion", motion),
-        ];
-        self.page.emulate_media_features(features).await?;
-        Ok(())
+        let features = json!([
+            {"name": "prefers-color-scheme", "value": scheme},
+            {"name": "prefers-reduced-motion", "value": motion},
+        ]);
+        self.send("Emulation.setEmulatedMedia", json!({"features": features})).await
+    }
+
+    async fn resize(&self, width: u32, height: u32) -> Result<()> {
+        // Turn mobile emulation off, because it would shrink an overly wide page instead of letting it scroll sideways.
+        let metrics =
+            json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false});
+        self.send("Emulation.setDeviceMetricsOverride", metrics).await
     }
 
     /// Opens a file, and waits until it is loaded. `fragment` is either empty or starts with `#`.
@@ -114,38 +110,64 @@ impl Page {
     /// Opens an address, and waits until it is loaded.
     pub async fn open(&self, address: &str) -> Result<()> {
         self.frame.set(None);
-        self.page.goto(address).await?;
-        Ok(())
+        let navigation = self.session.call("Page.navigate", json!({"url": address})).await?;
+        if let Some(error) = navigation.get("errorText") {
+            return Err(format!("{address}: {error}").into());
+        }
+        // If only the fragment has changed, nothing is loaded.
+        let Some(loader) = navigation.get("loaderId") else { return Ok(()) };
+        // After a redirect, the document that finishes loading has another loader.
+        let mut has_started = false;
+        let has_loaded = async || {
+            Ok(self.session.take_events("Page.lifecycleEvent").iter().any(|event| {
+                has_started |= event["loaderId"] == *loader;
+                has_started && event["frameId"] == navigation["frameId"] && event["name"] == "load"
+            }))
+        };
+        poll(&format!("{address} has not loaded"), has_loaded).await
     }
 
     /// Waits up to a minute for the page's only `iframe` to load a URL that ends with `end`. From then on, scripts and
     /// selectors apply to that frame, until another page is opened.
     pub async fn enter_frame(&self, end: &str) -> Result<()> {
         let has_arrived = format!("location.pathname.endsWith({end:?})");
-        for _ in 0..3000 {
-            for frame in self.page.frames().await? {
-                self.frame.set(self.page.frame_execution_context(frame).await?);
-                // Ignore errors, which occur if the frame's initial, empty document has just been replaced.
+        let mut contexts = vec![];
+        let has_entered = async || {
+            let created = self.session.take_events("Runtime.executionContextCreated");
+            contexts.extend(created.iter().filter_map(|event| event["context"]["id"].as_u64()));
+            for context in contexts.iter().rev() {
+                self.frame.set(Some(*context));
+                // Ignore errors, which occur if the context's document has been replaced.
                 if self.evaluate(&has_arrived).await.unwrap_or(false) {
-                    return Ok(());
+                    return Ok(true);
                 }
             }
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-        Err(format!("no frame with {end} within a minute").into())
+            Ok(false)
+        };
+        poll(&format!("no frame has loaded {end}"), has_entered).await
     }
 
     /// Evaluates JavaScript. If the result is a `Promise`, awaits it.
     ///
     /// Fails if the script throws, or if the result is not a `T`.
-    pub async fn evaluate<T: serde::de::DeserializeOwned>(&self, script: &str) -> Result<T> {
-        let result = match self.frame.get() {
-            None => self.page.evaluate(script).await?,
-            context_id => {
-                self.page.evaluate(EvaluateParams { context_id, ..script.into() }).await?
-            }
-        };
-        Ok(serde_json::from_value(result.value().cloned().unwrap_or(Json::Null))?)
+    pub async fn evaluate<T: DeserializeOwned>(&self, script: &str) -> Result<T> {
+        self.evaluate_in(self.frame.get(), script).await
+    }
+
+    async fn evaluate_in<T: DeserializeOwned>(
+        &self,
+        frame: Option<u64>,
+        script: &str,
+    ) -> Result<T> {
+        let mut params = json!({"expression": script, "awaitPromise": true, "returnByValue": true});
+        if let Some(context) = frame {
+            params["contextId"] = context.into();
+        }
+        let mut evaluated = self.session.call("Runtime.evaluate", params).await?;
+        match evaluated.get("exceptionDetails") {
+            Some(details) => Err(describe_exception(details).into()),
+            None => Ok(serde_json::from_value(evaluated["result"]["value"].take())?),
+        }
     }
 
     /// Like [`Page::evaluate`], but ignores the result.
@@ -157,8 +179,7 @@ impl Page {
 
     /// Runs a script in each document that is opened from now on, before the document's own scripts.
     pub async fn run_before_every_document(&self, script: &str) -> Result<()> {
-        self.page.evaluate_on_new_document(script).await?;
-        Ok(())
+        self.send("Page.addScriptToEvaluateOnNewDocument", json!({"source": script})).await
     }
 
     /// Waits until a JavaScript expression is true. Fails after a minute, which is enough even on a busy machine.
@@ -186,68 +207,69 @@ impl Page {
     /// Waits up to a minute for a redirect to an address that ends with `end`. [`Page::wait_for`] can't do that,
     /// because it polls from a script in the page, and navigation stops that script.
     pub async fn wait_for_redirect(&self, end: &str) -> Result<()> {
-        for _ in 0..3000 {
-            if self.page.url().await?.is_some_and(|address| address.ends_with(end)) {
-                return Ok(());
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-        Err(format!("no redirect to {end} within a minute").into())
+        let has_arrived = async || {
+            let target = self.session.call("Target.getTargetInfo", json!({})).await?;
+            Ok(target["targetInfo"]["url"].as_str().is_some_and(|address| address.ends_with(end)))
+        };
+        poll(&format!("there was no redirect to {end}"), has_arrived).await
     }
 
     /// Clicks at the screen position of the first element that matches `selector`.
     pub async fn click(&self, selector: &str) -> Result<()> {
-        self.page.click(self.point_of(selector).await?).await?;
+        let (x, y) = self.point_of(selector).await?;
+        self.send("Input.dispatchMouseEvent", json!({"type": "mouseMoved", "x": x, "y": y}))
+            .await?;
+        for kind in ["mousePressed", "mouseReleased"] {
+            let event = json!({"type": kind, "x": x, "y": y, "button": "left", "clickCount": 1});
+            self.send("Input.dispatchMouseEvent", event).await?;
+        }
         Ok(())
     }
 
     /// Like [`Page::click`], but with a finger. The page then stays in touch screen mode.
     pub async fn tap(&self, selector: &str) -> Result<()> {
-        self.page.execute(SetTouchEmulationEnabledParams::new(true)).await?;
-        let point = self.point_of(selector).await?;
-        let finger = vec![TouchPoint::new(point.x, point.y)];
-        for kind in [TouchType::TouchStart, TouchType::TouchEnd] {
-            self.page.execute(DispatchTouchEventParams::new(kind, finger.clone())).await?;
+        self.send("Emulation.setTouchEmulationEnabled", json!({"enabled": true})).await?;
+        let (x, y) = self.point_of(selector).await?;
+        for kind in ["touchStart", "touchEnd"] {
+            let event = json!({"type": kind, "touchPoints": [{"x": x, "y": y}]});
+            self.send("Input.dispatchTouchEvent", event).await?;
         }
         Ok(())
     }
 
     /// Waits until an element is visible and has stopped moving, and returns its centre. The
     /// element is looked up again in each animation frame, because a redraw may replace it.
-    async fn point_of(&self, selector: &str) -> Result<Point> {
+    async fn point_of(&self, selector: &str) -> Result<(f64, f64)> {
         self.wait_for(&format!("document.querySelector({selector:?})?.checkVisibility()")).await?;
         let script = format!("({})({selector:?})", include_str!("point_of.js"));
-        let (x, y) = self.evaluate(&script).await?;
-        Ok(Point::new(x, y) + self.origin().await?)
+        let (x, y): (f64, f64) = self.evaluate(&script).await?;
+        let (left, top) = self.origin().await?;
+        Ok((left + x, top + y))
     }
 
     /// The position of the current document in the window. It is (0, 0), except after `enter_frame`.
-    async fn origin(&self) -> Result<Point> {
-        const OF_FRAME: &str = "document.querySelector('iframe').getBoundingClientRect().toJSON()";
-        if self.frame.get().is_none() {
-            return Ok(Point::new(0.0, 0.0));
+    async fn origin(&self) -> Result<(f64, f64)> {
+        const OF_FRAME: &str =
+            "(({ x, y }) => [x, y])(document.querySelector('iframe').getBoundingClientRect())";
+        match self.frame.get() {
+            None => Ok((0.0, 0.0)),
+            Some(_) => self.evaluate_in(None, OF_FRAME).await,
         }
-        let corner: Json = self.page.evaluate(OF_FRAME).await?.into_value()?;
-        let (x, y) =
-            corner["x"].as_f64().zip(corner["y"].as_f64()).ok_or("the frame has no position")?;
-        Ok(Point::new(x, y))
     }
 
     /// Presses and releases a key, named as in a `KeyboardEvent`: `Tab`, `ArrowRight`, `l`, ` `.
     pub async fn press(&self, key: &str) -> Result<()> {
-        let known = get_key_definition(key).ok_or_else(|| format!("there is no key `{key}`"))?;
-        // Only a key that types a character has text.
-        let text = known.text.or((known.key.len() == 1).then_some(known.key));
-        let mut event = DispatchKeyEventParams::builder()
-            .key(known.key)
-            .code(known.code)
-            .windows_virtual_key_code(known.key_code);
-        if let Some(text) = text {
-            event = event.text(text);
-        }
-        let down = if text.is_some() { KeyType::KeyDown } else { KeyType::RawKeyDown };
-        for kind in [down, KeyType::KeyUp] {
-            self.page.execute(event.clone().r#type(kind).build()?).await?;
+        let named = NAMED_KEYS.iter().find(|(name, _)| *name == key);
+        let (code, text) = match (named, key.as_bytes()) {
+            (Some((name, code)), _) => (*code, if *name == "Enter" { "\r" } else { "" }),
+            (None, [byte]) if byte.is_ascii_punctuation() => (0, key),
+            (None, [byte]) => (byte.to_ascii_uppercase().into(), key),
+            (None, _) => return Err(format!("add the key `{key}` to NAMED_KEYS").into()),
+        };
+        for kind in [if text.is_empty() { "rawKeyDown" } else { "keyDown" }, "keyUp"] {
+            let event =
+                json!({"type": kind, "key": key, "text": text, "windowsVirtualKeyCode": code});
+            self.send("Input.dispatchKeyEvent", event).await?;
         }
         Ok(())
     }
@@ -256,20 +278,19 @@ impl Page {
     pub async fn problems(&mut self) -> Result<Vec<String>> {
         self.catch_up().await?;
         let mut problems = vec![];
-        while let Some(Some(event)) = self.exceptions.next().now_or_never() {
-            let details = &event.exception_details;
-            let thrown = details.exception.as_ref().and_then(|thrown| thrown.description.clone());
-            problems.push(thrown.unwrap_or_else(|| details.text.clone()));
+        for event in self.session.take_events("Runtime.exceptionThrown") {
+            problems.push(describe_exception(&event["exceptionDetails"]));
         }
-        while let Some(Some(event)) = self.calls.next().now_or_never() {
-            if matches!(event.r#type, ConsoleApiCalledType::Error | ConsoleApiCalledType::Assert) {
-                let words = event.args.iter().filter_map(|argument| argument.value.as_ref());
+        for call in self.session.take_events("Runtime.consoleAPICalled") {
+            if call["type"] == "error" || call["type"] == "assert" {
+                let arguments = call["args"].as_array().into_iter().flatten();
+                let words = arguments.filter_map(|argument| argument.get("value"));
                 problems.push(words.map(Json::to_string).collect::<Vec<_>>().join(" "));
             }
         }
-        while let Some(Some(event)) = self.entries.next().now_or_never() {
-            if event.entry.level == LogEntryLevel::Error {
-                problems.push(event.entry.text.clone());
+        for event in self.session.take_events("Log.entryAdded") {
+            if event["entry"]["level"] == "error" {
+                problems.push(event["entry"]["text"].as_str().unwrap_or_default().to_owned());
             }
         }
         Ok(problems)
@@ -279,10 +300,11 @@ impl Page {
     pub async fn requests(&mut self) -> Result<Vec<String>> {
         self.catch_up().await?;
         let mut requests = vec![];
-        while let Some(Some(event)) = self.requests.next().now_or_never() {
-            let (of, url) = (&event.document_url, &event.request.url);
-            if url != of && !url.starts_with("data:") && !url.starts_with("blob:") {
-                requests.push(url.clone());
+        for event in self.session.take_events("Network.requestWillBeSent") {
+            let url = event["request"]["url"].as_str().ok_or("a request has no URL")?;
+            if event["documentURL"] != url && !url.starts_with("data:") && !url.starts_with("blob:")
+            {
+                requests.push(url.to_owned());
             }
         }
         Ok(requests)
@@ -295,13 +317,21 @@ impl Page {
 
     /// Saves a screenshot as `target/screenshots/NAME.png`.
     pub async fn screenshot(&self, name: &str) -> Result<()> {
-        self.picture(name, false).await
+        let folder = built()?.with_file_name("screenshots");
+        std::fs::create_dir_all(&folder)?;
+        let params = json!({"optimizeForSpeed": true});
+        let picture = self.session.call("Page.captureScreenshot", params).await?;
+        let png = BASE64.decode(picture["data"].as_str().ok_or("the screenshot is missing")?)?;
+        Ok(std::fs::write(folder.join(format!("{name}.png")), png)?)
     }
 
     /// Saves a screenshot of the whole page.
     pub async fn screenshot_of_all(&self, name: &str) -> Result<()> {
-        self.picture(name, true).await?;
-        // The screenshot resized the window, so restore the view.
+        const SIZE: &str =
+            "[document.documentElement.scrollWidth, document.documentElement.scrollHeight]";
+        let (width, height) = self.evaluate_in(None, SIZE).await?;
+        self.resize(width, height).await?;
+        self.screenshot(name).await?;
         self.look(self.view.get()).await?;
         self.wait_for_redraw().await
     }
@@ -314,17 +344,26 @@ impl Page {
         Ok(())
     }
 
-    async fn picture(&self, name: &str, all: bool) -> Result<()> {
-        let folder = built()?.with_file_name("screenshots");
-        std::fs::create_dir_all(&folder)?;
-        let mut params = ScreenshotParams::builder().full_page(all).build();
-        params.cdp_params.optimize_for_speed = Some(true);
-        self.page.save_screenshot(params, folder.join(format!("{name}.png"))).await?;
-        Ok(())
-    }
-
     /// Closes the page.
     pub async fn close(self) -> Result<()> {
-        Ok(self.page.close().await?)
+        self.session.close_tab().await
     }
+}
+
+/// Calls `is_done` until it returns true. After a minute, fails with `problem`.
+async fn poll(problem: &str, mut is_done: impl AsyncFnMut() -> Result<bool>) -> Result<()> {
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while !is_done().await? {
+        if Instant::now() > deadline {
+            return Err(format!("{problem} within a minute").into());
+        }
+        sleep(Duration::from_millis(5)).await;
+    }
+    Ok(())
+}
+
+/// The stack trace of an exception, or its summary if it has none.
+fn describe_exception(details: &Json) -> String {
+    let description = details["exception"]["description"].as_str();
+    description.or(details["text"].as_str()).unwrap_or_default().to_owned()
 }

@@ -6,11 +6,17 @@ use std::path::{Path, PathBuf};
 
 use crate::Result;
 
-/// The names to look for in the `PATH`, in order of preference. Google Chrome comes first, because Chromium has two
-/// problems on Ubuntu. Ubuntu blocks the sandbox of some Chromium builds. And its own Chromium package is a snap, which
-/// can't see files outside the home folder.
-const NAMES: [&str; 5] =
-    ["google-chrome", "google-chrome-stable", "chromium", "chromium-browser", "chrome"];
+/// The names to look for in the `PATH`, in order of preference. The headless shell is the fastest, because it has no
+/// user interface. Google Chrome comes next, because Chromium has two problems on Ubuntu. Ubuntu blocks the sandbox of
+/// some Chromium builds. And its own Chromium package is a snap, which can't see files outside the home folder.
+const NAMES: [&str; 6] = [
+    "chromium-headless-shell",
+    "google-chrome",
+    "google-chrome-stable",
+    "chromium",
+    "chromium-browser",
+    "chrome",
+];
 
 /// Where macOS installs the two browsers. These folders are not in the `PATH`.
 const APPLICATIONS: [&str; 2] = [
@@ -28,7 +34,7 @@ pub fn program() -> Result<PathBuf> {
     let path = env::var_os("PATH").unwrap_or_default();
     find(&path, &APPLICATIONS.map(Path::new)).ok_or_else(|| {
         "there is neither Google Chrome nor Chromium. Install one (on Debian: sudo apt-get install \
-         chromium; on Ubuntu, that one sees only files in your home folder), or say where it is: \
+         chromium-headless-shell; on Ubuntu, Chromium sees only files in your home folder), or say where it is: \
          CHROMIUM=/path/to/it"
             .into()
     })

@@ -23,14 +23,14 @@ use std::sync::Arc;
 
 use browser_tests::{Browser, Result};
 use libtest_mimic::Arguments;
-use tokio::runtime::Runtime;
+use tokio::runtime::Builder;
 
 /// A module's tests, by the names of their functions.
 #[macro_export]
 macro_rules! tests {
     ($($name:ident),* $(,)?) => {
         pub fn tests(
-            runtime: &tokio::runtime::Handle,
+            runtime: &std::sync::Arc<tokio::runtime::Runtime>,
             browser: &std::sync::Arc<browser_tests::Browser>,
         ) -> Vec<libtest_mimic::Trial> {
             vec![$({
@@ -47,7 +47,7 @@ macro_rules! tests {
 fn main() -> Result<ExitCode> {
     let mut arguments = Arguments::from_args();
     arguments.test_threads = Some(1);
-    let runtime = Runtime::new()?;
+    let runtime = Arc::new(Builder::new_current_thread().enable_time().build()?);
     let browser = Arc::new(runtime.block_on(Browser::start())?);
     let modules = [
         checks::tests,
@@ -63,9 +63,8 @@ fn main() -> Result<ExitCode> {
         book::tests,
         start_here::tests,
     ];
-    let mut tests: Vec<_> =
-        modules.iter().flat_map(|tests| tests(runtime.handle(), &browser)).collect();
-    let site_tests = site::tests(runtime.handle(), &browser).into_iter();
+    let mut tests: Vec<_> = modules.iter().flat_map(|tests| tests(&runtime, &browser)).collect();
+    let site_tests = site::tests(&runtime, &browser).into_iter();
     tests.extend(site_tests.map(|test| test.with_ignored_flag(!site::is_built())));
     let conclusion = libtest_mimic::run(&arguments, tests);
     let browser = Arc::into_inner(browser).ok_or("a test still uses the browser")?;
