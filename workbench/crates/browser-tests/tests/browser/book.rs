@@ -58,7 +58,7 @@ fn pages_with(text: &str) -> Result<Vec<PathBuf>> {
 }
 
 /// Checks every page in these views, with all of its folded content open. `more_problems` adds checks to the usual
-/// ones. They share this loop because loading the pages takes most of the time.
+/// ones. Loading a page takes most of the time, so it is loaded only in the first view, and then changes to the second.
 async fn check_every_page(
     browser: &Browser,
     views: [View; 2],
@@ -66,20 +66,31 @@ async fn check_every_page(
 ) -> Result<()> {
     let own = format!("file://{}/", folder()?.display());
     let mut looks = Looks::new(browser, &[], &own);
-    // One tab for each view: a new tab takes almost as long as loading a page.
-    for view in views {
-        let mut page = browser.page(view).await?;
-        for file in pages()? {
-            let name = format!("book-{}", file.file_stem().unwrap_or_default().display());
-            page.open_file(&file, "").await?;
-            page.run(UNFOLD).await?;
+    let mut page = browser.page(views[0]).await?;
+    for file in pages()? {
+        let name = format!("book-{}", file.file_stem().unwrap_or_default().display());
+        page.look(views[0]).await?;
+        page.open_file(&file, "").await?;
+        page.run(UNFOLD).await?;
+        for view in views {
+            change_view(&page, view).await?;
             let more = more_problems(&page).await.map_err(|why| format!("{name}: {why}"))?;
             looks.check(&name, &mut page, view, more).await?;
         }
-        page.close().await?;
     }
+    page.close().await?;
     looks.assert_right();
     Ok(())
+}
+
+/// Changes the view, and waits until the page has adopted its theme and size.
+async fn change_view(page: &Page, view: View) -> Result<()> {
+    const END_TRANSITIONS: &str = "document.getAnimations().filter((one) => one instanceof CSSTransition).forEach((one) => one.finish())";
+    page.look(view).await?;
+    let theme = if view.dark { "navy" } else { "light" };
+    page.wait_for(&format!("document.documentElement.classList.contains('{theme}')")).await?;
+    page.wait_for_redraw().await?;
+    page.run(END_TRANSITIONS).await
 }
 
 /// Tables fit the screen, and no line breaks inside a flag.
@@ -94,7 +105,7 @@ async fn every_page_looks_right_on_a_phone(browser: &Browser) -> Result<()> {
             range.setEnd(text, flag.index + flag[0].length);
             return range.getClientRects().length > 1;
         })).map((flag) => `a line breaks inside ${flag[0]}`)";
-    check_every_page(browser, [View::PHONE, View::PHONE.dark()], async |page| {
+    check_every_page(browser, [View::PHONE.dark(), View::PHONE], async |page| {
         page.wait_for(TABLES_FIT).await?;
         page.evaluate(BROKEN_FLAGS).await
     })
