@@ -29,6 +29,7 @@ pub struct Make {
     own_flags: String,
     seed: Option<u64>,
     seeds: Option<u64>,
+    shrinks: bool,
 }
 
 /// Parses a command. Accepts `make simulate` with `SEED=`, and `make sweep` or `make compare` with `SEEDS=`. Rejects
@@ -51,7 +52,7 @@ impl FromStr for Make {
         match (command.goal(), seed, seeds) {
             // A single run needs a seed, or its output would differ each time.
             (Goal::Simulate, Some(_), None) | (Goal::Sweep | Goal::Compare, _, Some(_)) => {
-                Ok(Make { command, own_flags: String::new(), seed, seeds })
+                Ok(Make { command, own_flags: String::new(), seed, seeds, shrinks: true })
             }
             _ => Err(wrong(
                 "a page may show only `simulate` with SEED=, or `sweep` or `compare` with SEEDS=",
@@ -64,6 +65,11 @@ impl Make {
     /// Sets the extra flags from the stage's `Cargo.toml`. They have no effect if the command has `CHALLENGE=`.
     pub fn with_own_flags(self, own_flags: &str) -> Make {
         Make { own_flags: own_flags.to_owned(), ..self }
+    }
+
+    /// Omits the smallest run from a sweep's output. That saves time if a page shows only the numbers.
+    pub fn without_shrinking(self) -> Make {
+        Make { shrinks: false, ..self }
     }
 
     /// The stage that is simulated.
@@ -92,7 +98,8 @@ impl Make {
         };
         let mut tally = Tally::default();
         (seed..seed + seeds).for_each(|seed| tally.add(judge_seed(program, &options, seed)));
-        if let Some(seed) = tally.first_failing()
+        if self.shrinks
+            && let Some(seed) = tally.first_failing()
             && let Ok(shrunk) = shrink_briefly(program, &options, seed, || true)
             && let Ok(small) = shrunk.options(&options, seed)
             && let Ok(run) = judge_run(program.clone(), &small, shrunk.case.seed)

@@ -26,7 +26,7 @@ fn replay(run: &JudgedRun, millis: i64) -> String {
 #[test]
 fn each_stage_fails_the_next_challenge() {
     for (name, command) in SWEEPS {
-        let make = make(command);
+        let make = make(command).without_shrinking();
         let printed = make.prints(&named(make.module()), make.module());
         assert!(printed.contains("\nFailed "), "{printed}");
         keep(name, &shortened(&printed));

@@ -20,7 +20,7 @@ fn run(names: impl Fn(&str) -> bool) {
         let program = (mutation.program)();
         let printed = match scenario(mutation.run) {
             Some(scenario) => small_runs::run(program, &scenario).printed().trim_start().to_owned(),
-            None => make(mutation.run).prints(&program, mutation.stage),
+            None => make(mutation.run).without_shrinking().prints(&program, mutation.stage),
         };
         keep(&format!("mutation-{}.txt", mutation.name), &shortened(&printed));
     }

@@ -77,7 +77,9 @@ fn the_runs_have_the_verdicts_and_summaries_that_the_chapters_show() {
 
 #[test]
 fn two_phase_commit_blocks_during_long_outages() {
-    let printed = make(BLOCKS).prints(&servers::named("two-phase-commit"), "two-phase-commit");
+    let printed = make(BLOCKS)
+        .without_shrinking()
+        .prints(&servers::named("two-phase-commit"), "two-phase-commit");
     assert!(printed.contains("\nFailed "), "{printed}");
     keep("turn-commit-record.txt", &shortened(&printed));
 }
