@@ -80,6 +80,7 @@ soak:
 	$(CARGO) test --package workbench --lib --test all -- --ignored --nocapture --test-threads 1
 	$(CARGO) test --package verdict-tests --tests -- --ignored
 	$(CARGO) test --package book-runs --tests -- --ignored --nocapture --test-threads 1
+	$(CARGO) run --package book-runs --example omitted_rules
 	$(CARGO) test --manifest-path book/library/Cargo.toml
 	@$(MAKE) --no-print-directory sweep MODULE=$$($(make_program) --last-stage) WORKLOAD= SCENARIO= SEED= DRAW=no \
 		SEEDS=$(or $(SEEDS),100000) FLAGS="--loss 0.2 --duplicate 0.2 --latency 50 --latency-dist exponential"

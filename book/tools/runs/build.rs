@@ -1,5 +1,5 @@
-//! Generates a module for each mutation in mutations.toml, for each retry policy and batch interval that the
-//! book compares, and for membership change in plain Raft. Each module is the stage's own source
+//! Generates a module for each mutation in mutations.toml and omitted_rules.toml, for each retry policy and batch
+//! interval that the book compares, and for membership change in plain Raft. Each module is the stage's own source
 //! with the change applied, so an edit to a stage either carries over or fails the build.
 
 use std::collections::BTreeMap;
@@ -7,8 +7,9 @@ use std::fmt::Write;
 use std::path::Path;
 use std::process::ExitCode;
 
-use mutant::{read, with_messages_of, with_modules_inline, write};
+use mutant::{MUTATIONS, read, with_messages_of, with_modules_inline, write};
 use mutation::Mutation;
+use serde::Deserialize;
 use workbench_make::own_stage::crate_name;
 
 mod mutant;
@@ -70,9 +71,21 @@ const TO_PLAIN_RAFT: [Edit; 4] = [
 const BACKUP: &str = "book/stages/backup-views/src/lib.rs";
 const BACKUP_BUGS: &str = "book/tools/runs/tests/learners/backup/bugs.toml";
 
+const OMITTED_RULES: &str = "book/tools/runs/omitted_rules.toml";
+
+/// Mutations that omit a rule, by the result of their sweep.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct OmittedRules {
+    passes: BTreeMap<String, Mutation>,
+    #[serde(default)]
+    fails: BTreeMap<String, Mutation>,
+}
+
 fn main() -> ExitCode {
     let generators = [
         generate_mutations,
+        generate_omitted_rules,
         generate_policies,
         generate_intervals,
         generate_plain_membership,
@@ -85,7 +98,7 @@ fn generate_mutations() -> Result<(), String> {
     let mut modules = String::new();
     let mut list = String::new();
     for (name, mutation) in &mutant::mutations()? {
-        modules += &mutant::module(name, mutation)?;
+        modules += &mutant::module(MUTATIONS, name, mutation)?;
         let module = crate_name(name);
         let Mutation { stage, says, run, .. } = mutation;
         // Writing to a String cannot fail.
@@ -99,6 +112,24 @@ fn generate_mutations() -> Result<(), String> {
         "{modules}\n/// Every mutation, by name.\npub static ALL: &[Mutation] = &[\n{list}];\n"
     );
     write("mutations.rs", &generated)
+}
+
+fn generate_omitted_rules() -> Result<(), String> {
+    let OmittedRules { passes, fails } = toml::from_str(&read(OMITTED_RULES)?)
+        .map_err(|error| format!("{OMITTED_RULES}: {error}"))?;
+    let mut modules = String::new();
+    let mut list = String::new();
+    for (name, mutation @ Mutation { stage, says, .. }) in passes.iter().chain(&fails) {
+        modules += &mutant::module(OMITTED_RULES, name, mutation)?;
+        let (module, should_pass) = (crate_name(name), passes.contains_key(name));
+        // Writing to a String cannot fail.
+        let _ = writeln!(
+            list,
+            "Omission {{ name: {name:?}, stage: {stage:?}, says: {says:?}, should_pass: {should_pass}, \
+             program: Program::of::<{module}::Server> }},"
+        );
+    }
+    write("omitted_rules.rs", &format!("{modules}\nstatic ALL: &[Omission] = &[\n{list}];\n"))
 }
 
 fn generate_policies() -> Result<(), String> {

@@ -11,17 +11,17 @@ use crate::mutation::Mutation;
 
 /// The repository's root, relative to a tool's folder.
 pub const ROOT: &str = "../../..";
-const MUTATIONS: &str = "book/tools/runs/mutations.toml";
+pub const MUTATIONS: &str = "book/tools/runs/mutations.toml";
 
 /// Every mutation, by name.
 pub fn mutations() -> Result<BTreeMap<String, Mutation>, String> {
     toml::from_str(&read(MUTATIONS)?).map_err(|error| format!("{MUTATIONS}: {error}"))
 }
 
-/// The changed server, as a module that is named after the mutation.
+/// The changed server, as a module that is named after the mutation. `list` is the file that defines the mutation.
 ///
 /// Fails unless the lines to replace occur exactly once in the stage.
-pub fn module(name: &str, mutation: &Mutation) -> Result<String, String> {
+pub fn module(list: &str, name: &str, mutation: &Mutation) -> Result<String, String> {
     let Mutation { find, replace, .. } = mutation;
     let stage = mutation.stage_crate(Path::new(ROOT));
     let path = mutation.path(Path::new(ROOT));
@@ -29,7 +29,7 @@ pub fn module(name: &str, mutation: &Mutation) -> Result<String, String> {
     let count = original.matches(find).count();
     if count != 1 {
         return Err(format!(
-            "{MUTATIONS}: [{name}] replaces these lines of {}, which contains them {count} times \
+            "{list}: [{name}] replaces these lines of {}, which contains them {count} times \
              instead of once:\n\n{find}\n\
              Undo the change to that file, or update the mutation.",
             path.display()

@@ -19,7 +19,8 @@ pub struct Mutation {
     pub find: String,
     /// The lines that replace them.
     pub replace: String,
-    /// The command that a reader types after the change.
+    /// The command that a reader types after the change. Empty if no page shows the change.
+    #[serde(default)]
     pub run: String,
 }
 
