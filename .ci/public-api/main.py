@@ -17,8 +17,7 @@ def run(should_record: bool) -> int:
     released = record.read(RECORD)
     if not released and not should_record:
         raise ToolError(f"There is no record in {RECORD}.")
-    # A folder of its own: RUSTC_BOOTSTRAP would make cargo rebuild what other commands have built.
-    target = Path(os.environ.get("CARGO_TARGET_DIR") or WORKSPACE / "target").resolve() / "api"
+    target = Path(os.environ.get("CARGO_TARGET_DIR") or WORKSPACE / "target").resolve()
     crates = document(WORKSPACE, PACKAGES, target)
 
     if found := list(breaks(released, crates)):

@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import subprocess
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
@@ -47,20 +48,17 @@ class Item:
 
 def document(workspace: Path, packages: Iterable[str], target: Path) -> "Crates":
     """Documents the libraries of `packages`, with all features, hidden and private items."""
-    command = ["cargo", "doc", "--quiet", "--no-deps", "--lib", "--all-features", "--release"]
+    command = ["cargo", "doc", "--quiet", "--no-deps", "--lib", "--all-features"]
     command += [f"--package={package}" for package in packages]
     environment = os.environ | {
         "CARGO_TARGET_DIR": str(target),
-        # The dev profile optimises some dependencies, even their C code. This optimises nothing.
-        "CARGO_PROFILE_RELEASE_OPT_LEVEL": "0",
-        # Allows the unstable options on stable Rust.
-        "RUSTC_BOOTSTRAP": "1",
+        "RUSTDOC": str(Path(__file__).resolve().with_name("unstable-rustdoc")),
         # Without private items, rustdoc omits the impls of a public type in a private module.
         "RUSTDOCFLAGS": "-Z unstable-options --output-format json --cap-lints allow "
         "--document-hidden-items --document-private-items",
     }
-    for stale in target.glob("doc/*.json"):
-        stale.unlink()
+    # Cargo skips a crate whose HTML is up to date, even if its JSON is missing.
+    shutil.rmtree(target / "doc", ignore_errors=True)
     if subprocess.run(command, cwd=workspace, env=environment, check=False).returncode != 0:
         raise ToolError("`cargo doc` failed, see above.")
     return Crates(json.loads(file.read_bytes()) for file in sorted(target.glob("doc/*.json")))
