@@ -6,8 +6,11 @@
 # shellcheck disable=SC2046,SC2086
 set -eu
 status=0 summary=''
+# The stages whose integration tests have already run.
+tested_stages=''
 # The tests of known-bad nodes that `make test` leaves to `make test-rest`.
 slow_tests='after_faults::every_check_finds table::every_invalid_run requirements::a_sweep storms::'
+many_servers='--config .cargo/many-servers.toml'
 
 cargo() { command ${CARGO:-cargo} "$@"; }
 make_program() { sh workbench/crates/make/start.sh "$@"; }
@@ -46,7 +49,7 @@ test_quickly() {
     # This reuses the libraries that `make run` has built.
     cargo_test "common shared-features" --tests --config .cargo/unoptimised.toml
     summarise common
-    cargo_test "verdict-tests $(printf '%s\n' $tutorial_stages | grep -v '^stage-')" --test all -- \
+    cargo_test "verdict-tests $top_level_stages" --test all -- \
         $(printf -- '--skip %s ' $slow_tests)
     summarise "the top-level stages and the known-bad nodes"
     # One at a time, so that a stage that doesn't compile yet doesn't stop the others.
@@ -75,7 +78,7 @@ group_packages() {
             libraries="$libraries $package"
         elif ! contains "$tutorial_stages starter" "$package" || has_unit_tests "$folder"; then
             others="$others $package"
-        elif [ -d "$folder/tests" ]; then
+        elif [ -d "$folder/tests" ] && ! contains "$tested_stages" "$package"; then
             stages="$stages $package"
         fi
     done <<END
@@ -88,11 +91,11 @@ test_packages() {
     group_packages "$@"
     cargo_test "$libraries" --tests --config .cargo/unoptimised.toml
     # For these stages, `--tests` would also build two test programs that contain no test.
-    cargo_test "$stages" --test '*'
+    cargo_test "$stages" $many_servers --test '*'
     # The tests named PAGE.md come last, because with INSTA_UPDATE, the others can change the pages.
-    cargo_test "$others" --tests -- --skip .md
-    cargo_test "$others" --test book
-    cargo_test "$selected" --doc
+    cargo_test "$others" $many_servers --tests -- --skip .md
+    cargo_test "$others" $many_servers --test book
+    cargo_test "$selected" $many_servers --doc
 }
 
 # Simulates as on a system where calls to the C library can't be intercepted. With the same packages as in
@@ -100,8 +103,8 @@ test_packages() {
 test_without_interception() {
     group_packages "$all_packages"
     export WORKBENCH_NO_INTERCEPTION=1
-    cargo_test "$others" --test all -- standard_library:: outages::statics::
-    cargo_test "$others" --test processes -- without_interception
+    cargo_test "$others" $many_servers --test all -- standard_library:: outages::statics::
+    cargo_test "$others" $many_servers --test processes -- without_interception
 }
 
 # Prints the package whose folder most closely encloses a file.
@@ -149,7 +152,7 @@ test_changes() {
 test_in_browser() {
     # Only some shells expand the ~ in CHROMIUM=~/chromium.
     case ${CHROMIUM:-} in \~/*) CHROMIUM=$HOME/${CHROMIUM#??} ;; esac
-    cargo build --package workbench --package book-puzzles --bins --features workbench/allocator
+    cargo build $many_servers --package workbench --package book-puzzles --bins --features workbench/allocator
     # The browser tests run the simulations of the stages that they mention.
     for stage in $tutorial_stages; do
         ! grep -rqsF -e "$stage" workbench/crates/browser-tests/tests || make_program --build-simulation "$stage"
@@ -158,6 +161,7 @@ test_in_browser() {
 }
 
 tutorial_stages=$(make_program --stage-packages)
+top_level_stages=$(printf '%s\n' $tutorial_stages | grep -v '^stage-' || true)
 own_stages=$(make_program --own-stages)
 case $1 in changed | all | rest | without-interception)
     own_packages=$(for stage in $own_stages; do make_program --package "$stage" && echo; done)
@@ -176,6 +180,7 @@ all:)
     ;;
 rest:)
     cargo_test verdict-tests --test all -- $slow_tests
+    tested_stages=$top_level_stages
     test_packages "$all_packages" "common verdict-tests"
     ;;
 browser:) test_in_browser ;;

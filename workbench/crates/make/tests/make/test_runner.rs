@@ -40,10 +40,11 @@ fn workspace() -> Folder {
     folder
 }
 
-/// The recorded calls of cargo, without the words that they all share.
+/// The recorded calls of cargo, without the words that most of them share.
 fn calls(folder: &Folder) -> String {
     let calls = folder.called("bin/cargo").unwrap_or_default();
-    calls.replace("test --no-fail-fast ", "").replace("--package ", "")
+    let shared = ["test --no-fail-fast ", "--package ", "--config .cargo/many-servers.toml "];
+    shared.iter().fold(calls, |calls, words| calls.replace(words, ""))
 }
 
 #[test]
@@ -63,14 +64,14 @@ fn make_test_all_omits_readers_stages_and_builds_unit_tests_only_for_stages_that
     let folder = workspace();
     folder.write("second-stage/src/log.rs", "#[tokio::test]\nasync fn appends() {}\n");
     folder.shell("make test-all").succeeds();
-    let after_common = "echo --test *; book-runs second-stage workbench --tests -- --skip .md; \
+    let after_stages = "book-runs second-stage workbench --tests -- --skip .md; \
         book-runs second-stage workbench --test book; book-runs common echo second-stage workbench --doc;";
     let common = "common --tests --config .cargo/unoptimised.toml";
-    assert_eq!(calls(&folder), format!("{common}; {after_common}"));
+    assert_eq!(calls(&folder), format!("{common}; echo --test *; {after_stages}"));
     folder.shell("make test-rest").succeeds();
     let slow = "verdict-tests --test all -- after_faults::every_check_finds \
         table::every_invalid_run requirements::a_sweep storms::";
-    assert_eq!(calls(&folder), format!("{slow}; {after_common}"));
+    assert_eq!(calls(&folder), format!("{slow}; {after_stages}"));
 }
 
 #[test]
