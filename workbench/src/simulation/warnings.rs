@@ -56,6 +56,8 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
     let shared_static = || program.own_static().filter(|_| !uses(Use::OwnProcess));
     let unexplained = caveats.iter().filter_map(|caveat| match caveat {
         Caveat::Thread if uses(Use::Thread) => None,
+        // A write to a file blocks the thread whenever the disk is busy.
+        Caveat::Blocked if uses(Use::File) => None,
         Caveat::OtherRun(_) if has_cause => None,
         Caveat::OtherRun(_) if shared_static().is_some() => {
             let name = shared_static()?;
