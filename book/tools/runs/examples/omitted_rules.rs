@@ -50,6 +50,10 @@ fn main() -> ExitCode {
     let is_selected = |omission: &&Omission| {
         prefixes.is_empty() || prefixes.iter().any(|prefix| omission.name.starts_with(prefix))
     };
+    if !ALL.iter().any(|omission| is_selected(&omission)) {
+        eprintln!("error: no name in omitted_rules.toml starts with {}", prefixes.join(" or "));
+        return ExitCode::FAILURE;
+    }
     let mut status = ExitCode::SUCCESS;
     for omission @ Omission { name, stage, says, .. } in ALL.iter().filter(is_selected) {
         let failure = omission.failure();
