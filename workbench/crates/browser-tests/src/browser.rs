@@ -70,6 +70,7 @@ impl Browser {
         let (commands, messages) = pipes.ok_or("the browser has no pipes")?;
         let session = Session::connect(commands, messages);
         if let Err(error) = session.call("Browser.getVersion", json!({})).await {
+            chromium.kill()?;
             let (program, log) = (program.display(), fs::read_to_string(log)?);
             let advice = "To use another one: CHROMIUM=/path/to/it";
             return Err(format!("{program} does not start: {error}\n{log}{advice}").into());
@@ -84,8 +85,10 @@ impl Browser {
 
     /// Closes Chromium, and waits for it to exit.
     pub async fn close(mut self) -> Result<()> {
-        // The browser may exit before it replies.
-        let _ = self.session.call("Browser.close", json!({})).await;
+        if self.session.call("Browser.close", json!({})).await.is_err() {
+            // The browser hangs, or has exited without a reply.
+            self.chromium.kill()?;
+        }
         self.chromium.wait()?;
         Ok(())
     }

@@ -39,6 +39,8 @@ struct Connection {
     waiting: Mutex<Option<BTreeMap<u64, oneshot::Sender<Json>>>>,
     /// The parameters of the events that nobody has taken yet, by session and method.
     events: Mutex<BTreeMap<(String, String), Vec<Json>>>,
+    /// A message that serde rejects, such as a text with half a surrogate pair. It fails the next command.
+    unreadable: Mutex<Option<String>>,
 }
 
 impl Session {
@@ -49,6 +51,7 @@ impl Session {
             next_id: AtomicU64::new(1),
             waiting: Mutex::new(Some(BTreeMap::new())),
             events: Mutex::default(),
+            unreadable: Mutex::default(),
         });
         let receiver = connection.clone();
         std::thread::spawn(move || receiver.receive(messages));
@@ -85,6 +88,9 @@ impl Session {
         lock(&self.connection.commands).write_all(format!("{command}\0").as_bytes())?;
 
         let reply = tokio::time::timeout(TIMEOUT, reply).await;
+        if let Some(message) = lock(&self.connection.unreadable).take() {
+            return Err(format!("cannot read this message from the browser: {message}").into());
+        }
         let mut reply = reply.map_err(|_| format!("{method}: no reply"))?.map_err(|_| exited())?;
         match reply.get("error") {
             Some(error) => Err(format!("{method}: {error}").into()),
@@ -109,7 +115,10 @@ impl Connection {
     /// Delivers replies and stores events, until the browser exits.
     fn receive(&self, messages: ChildStdout) {
         for bytes in BufReader::new(messages).split(0).map_while(std::result::Result::ok) {
-            let Ok(mut message) = serde_json::from_slice::<Json>(&bytes) else { continue };
+            let Ok(mut message) = serde_json::from_slice::<Json>(&bytes) else {
+                *lock(&self.unreadable) = Some(String::from_utf8_lossy(&bytes).into_owned());
+                continue;
+            };
             if let Some(id) = message["id"].as_u64() {
                 let sender = lock(&self.waiting).as_mut().and_then(|waiting| waiting.remove(&id));
                 // The command may have timed out.

@@ -85,10 +85,12 @@ async fn check_every_page(
 
 /// Changes the view, and waits until the page has adopted its theme and size.
 async fn change_view(page: &Page, view: View) -> Result<()> {
+    const STYLESHEETS_ARE_LOADED: &str = "[...document.querySelectorAll('link[rel=stylesheet]')].every((one) => one.disabled || one.sheet)";
     const END_TRANSITIONS: &str = "document.getAnimations().filter((one) => one instanceof CSSTransition).forEach((one) => one.finish())";
     page.look(view).await?;
     let theme = if view.dark { "navy" } else { "light" };
     page.wait_for(&format!("document.documentElement.classList.contains('{theme}')")).await?;
+    page.wait_for(STYLESHEETS_ARE_LOADED).await?;
     page.wait_for_redraw().await?;
     page.run(END_TRANSITIONS).await
 }
