@@ -6,7 +6,7 @@
 # shellcheck disable=SC2046,SC2086
 set -eu
 status=0 summary=''
-# The stages whose integration tests have already run.
+# The stages whose test program `all` has already run.
 tested_stages=''
 # The tests of known-bad nodes that `make test` leaves to `make test-rest`.
 slow_tests='after_faults::every_check_finds table::every_invalid_run requirements::a_sweep storms::'
@@ -78,7 +78,9 @@ group_packages() {
             libraries="$libraries $package"
         elif ! contains "$tutorial_stages starter" "$package" || has_unit_tests "$folder"; then
             others="$others $package"
-        elif [ -d "$folder/tests" ] && ! contains "$tested_stages" "$package"; then
+        elif contains "$tested_stages" "$package" && [ "$(ls "$folder/tests")" = all ]; then
+            continue
+        elif [ -d "$folder/tests" ]; then
             stages="$stages $package"
         fi
     done <<END
@@ -152,10 +154,11 @@ test_changes() {
 test_in_browser() {
     # Only some shells expand the ~ in CHROMIUM=~/chromium.
     case ${CHROMIUM:-} in \~/*) CHROMIUM=$HOME/${CHROMIUM#??} ;; esac
-    cargo build $many_servers --package workbench --package book-puzzles --bins --features workbench/allocator
+    cargo build $many_servers --package workbench --package book-puzzles --bins --features allocator
     # The browser tests run the simulations of the stages that they mention.
     for stage in $tutorial_stages; do
-        ! grep -rqsF -e "$stage" workbench/crates/browser-tests/tests || make_program --build-simulation "$stage"
+        ! grep -rqsF -e "$stage" workbench/crates/browser-tests/tests ||
+            (CARGO="${CARGO:-cargo} $many_servers" && export CARGO && make_program --build-simulation "$stage")
     done
     cargo_test browser-tests
 }
@@ -179,7 +182,8 @@ all:)
     echo "Not tested here: how pages look in a browser. \`make test-browser\` does that."
     ;;
 rest:)
-    cargo_test verdict-tests --test all -- $slow_tests
+    # With the same packages as in `test_quickly`, cargo builds nothing again.
+    cargo_test "verdict-tests $top_level_stages" --test all -- $slow_tests
     tested_stages=$top_level_stages
     test_packages "$all_packages" "common verdict-tests"
     ;;

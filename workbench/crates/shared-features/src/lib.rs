@@ -5,6 +5,6 @@
 //! for the same features as the workbench, a technique that is known as a *workspace hack*.
 
 use {
-    clap as _, errno as _, indicatif as _, rand as _, rustix as _, serde as _, serde_json as _,
-    unicode_ident as _,
+    clap as _, errno as _, indicatif as _, memchr as _, rand as _, rustix as _, serde as _,
+    serde_json as _, unicode_ident as _,
 };

@@ -25,7 +25,7 @@ fn workspace() -> Folder {
         }
         folder.write(&format!("{path}/Cargo.toml"), &manifest);
         folder.write(&format!("{path}/src/lib.rs"), "");
-        folder.write(&format!("{path}/tests/all.rs"), "");
+        folder.write(&format!("{path}/tests/all/main.rs"), "");
     }
     let members = PACKAGES.map(|(path, ..)| path);
     folder.write("Cargo.toml", &format!("[workspace]\nresolver = '3'\nmembers = {members:?}\n"));
@@ -69,9 +69,12 @@ fn make_test_all_omits_readers_stages_and_builds_unit_tests_only_for_stages_that
     let common = "common --tests --config .cargo/unoptimised.toml";
     assert_eq!(calls(&folder), format!("{common}; echo --test *; {after_stages}"));
     folder.shell("make test-rest").succeeds();
-    let slow = "verdict-tests --test all -- after_faults::every_check_finds \
+    let slow = "verdict-tests echo second-stage --test all -- after_faults::every_check_finds \
         table::every_invalid_run requirements::a_sweep storms::";
     assert_eq!(calls(&folder), format!("{slow}; {after_stages}"));
+    folder.write("echo/tests/other.rs", "");
+    folder.shell("make test-rest").succeeds();
+    assert_eq!(calls(&folder), format!("{slow}; echo --test *; {after_stages}"));
 }
 
 #[test]
@@ -101,7 +104,7 @@ fn make_test_changed_tests_the_changed_packages_and_those_that_depend_on_them() 
         ("echo >>echo/src/lib.rs", "book-runs echo"),
         ("git mv echo/src/lib.rs echo/src/main.rs", "book-runs echo"),
         ("touch echo/tests/new.rs", "echo"),
-        ("echo >>echo/tests/all.rs && git commit -q -a -m Test", "echo"),
+        ("echo >>echo/tests/all/main.rs && git commit -q -a -m Test", "echo"),
         // Only the workbench's tests use this stage, so the workbench's other users are not affected.
         ("echo >>second-stage/src/lib.rs", "second-stage workbench"),
         ("echo >>workbench/src/lib.rs", "echo second-stage workbench"),
