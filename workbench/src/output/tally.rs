@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use world::checker::Verdict;
+use world::checker::{Finding, Verdict};
 use world::error::NO_VERDICT;
 use world::text::counted;
 use world::workload::Paragraph;
@@ -47,8 +47,13 @@ pub struct SmallestRun {
 }
 
 impl SmallestRun {
-    pub(crate) fn add_to(&self, rows: &mut Rows) {
-        rows.add("Smallest", format!("{} are enough to reproduce it", self.size));
+    /// `other` is the run's finding, if the original run doesn't have that finding.
+    pub(crate) fn add_to(&self, rows: &mut Rows, other: Option<Finding>) {
+        let result = match other {
+            None => "to reproduce it".to_owned(),
+            Some(finding) => format!("for another failure, {}", finding.name()),
+        };
+        rows.add("Smallest", format!("{} are enough {result}", self.size));
         if let Some(Paragraph { heading, lines, .. }) = &self.why {
             rows.add("", format!("{heading}:"));
             lines.iter().for_each(|line| rows.add_under(line));
@@ -155,7 +160,7 @@ impl Tally {
     /// The summary. `reproduce` gives the command for a seed.
     pub fn summary(&self, reproduce: impl Fn(u64) -> String) -> String {
         let mut rows = self.verdict_rows(&reproduce);
-        self.smallest.iter().for_each(|smallest| smallest.add_to(&mut rows));
+        self.smallest.iter().for_each(|smallest| smallest.add_to(&mut rows, None));
         rows.to_string() + &self.closing_rows(reproduce)
     }
 

@@ -112,7 +112,7 @@ fn a_child_that_holds_a_dead_nodes_pipes_does_not_delay_the_run() {
 fn a_crash_shows_the_last_input_and_leaves_a_scenario_to_shrink() {
     let launcher = Launcher::of("exits").flags("-w echo --node-count 1 --time-limit 100 --seed 1");
     let words =
-        ["were sent to its stdin:\n  ", " bytes: {\"id\":", "fails like this: ", " shrink "];
+        ["were sent to its stdin:\n  ", " bytes: {\"id\":", "To shrink this run: ", " shrink "];
     let finished = launcher.arguments(["echo"]).run().fails(255, &words);
     assert!(finished.text("scenario.toml").contains("op = \"echo\""));
 }

@@ -109,7 +109,7 @@ fn shrinking_is_suggested_unless_only_a_target_is_missed() {
             let finished = launcher.with(|command, _| command.env(RUN_AS_SIMULATION, server)).run();
             let text = format!("{}{}", finished.stdout, finished.stderr);
             assert_eq!(finished.code, Some(1), "{text}");
-            assert_eq!(text.contains("The smallest run that fails like"), is_suggested, "{text}");
+            assert_eq!(text.contains("To shrink "), is_suggested, "{text}");
         }
     }
 }

@@ -233,7 +233,7 @@ fn a_run_that_a_correct_server_can_fail_is_not_shrunk() {
     const WHY: &str = "this run fails only because too few";
     let sweep = simulation(&format!("sweep {FLAGS} --seeds 1")).run();
     assert!(sweep.stdout.contains(WHY), "{}{}", sweep.stdout, sweep.stderr);
-    assert!(!sweep.stderr.contains("The smallest run that fails like"), "{}", sweep.stderr);
+    assert!(!sweep.stderr.contains("To shrink "), "{}", sweep.stderr);
     simulation(&format!("shrink {FLAGS}")).run().fails(254, &[WHY]);
 }
 
@@ -314,7 +314,7 @@ fn the_printed_shrink_command_keeps_the_limit_on_jobs_and_the_nodes_last_words()
         esac; done"#;
     let sweep = scripted("sweep", script).flags(SHORT).flags("-w unique-ids --seeds 1 --jobs 1");
     let finished = ends(sweep.run(), Some(255), &["Smallest 1 operation and 2 nodes"]);
-    let (_, shrink) = finished.stderr.split_once("fails like seed 1: ").expect("a command");
+    let (_, shrink) = finished.stderr.split_once("To shrink seed 1: ").expect("a command");
     assert!(shrink.contains(" shrink --jobs 1 "), "{shrink}");
     let mut shell = command::isolated("sh");
     shell.args(["-c", shrink]).env("OUT", finished.folder.path());

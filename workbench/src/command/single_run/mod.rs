@@ -72,7 +72,7 @@ impl RunExit {
         let shrink = options.shrink_command(seed);
         let can_shrink = options.check_sweep().is_ok() && shrink != options.reproduce(seed);
         if self.is_shrinkable && can_shrink && options.scenario.is_none() {
-            console::print_stderr(&format!("\nThe smallest run that fails like this: {shrink}"));
+            console::print_stderr(&format!("\nTo shrink this run: {shrink}"));
         }
     }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use runner::cluster::program::NodeCommand;
 use runner::cluster::tasks::Program;
 use runner::console::{Console, print_stderr};
-use world::checker::Verdict;
+use world::checker::{Finding, Verdict};
 use world::error::Error;
 use world::record::journal::Journal;
 
@@ -25,7 +25,7 @@ use crate::process_pool::ProcessRun;
 use crate::report::sweep::EXAMPLE;
 use crate::run::{FinishedRun, KeptJournal};
 use crate::shrink::parallel::{Confirmed, has_only_too_few_successes};
-use crate::shrink::{Effort, Shrunk, TOO_FEW_SUCCESSES};
+use crate::shrink::{Effort, FailureKind, Shrunk, TOO_FEW_SUCCESSES};
 use crate::simulation::simulate_with_logs;
 use crate::store::Store;
 use crate::sweep::Nodes;
@@ -205,14 +205,14 @@ impl<'a> SweepExample<'a> {
             }
             Err(error) => return no_smallest(&error.to_string()),
         };
-        let mut rows = Rows::default();
+        let (mut rows, other) = (Rows::default(), self.other_finding(&shrunk));
         match self.discard_if_failed(described) {
-            Some(Some(smallest)) => smallest.add_to(&mut rows),
+            Some(Some(smallest)) => smallest.add_to(&mut rows, other),
             Some(None) => {
                 self.discard();
                 return no_smallest("the shrunk run did not fail when it ran again");
             }
-            None => SmallestRun { size: shrunk.case.size(), why: None }.add_to(&mut rows),
+            None => SmallestRun { size: shrunk.case.size(), why: None }.add_to(&mut rows, other),
         }
         let notes = repeats.iter().map(String::as_str).chain(shrunk.cut_short_note());
         notes.for_each(|note| rows.add("", note));
@@ -220,6 +220,14 @@ impl<'a> SweepExample<'a> {
             rows.add_whole("", format!("To run it: {command}"));
         }
         rows
+    }
+
+    /// The finding of the smallest run, if the original run doesn't have it. See [`Shrunk::failure`].
+    fn other_finding(&self, shrunk: &Shrunk) -> Option<Finding> {
+        let FailureKind::Found(finding) = shrunk.failure else { return None };
+        let original = &self.failure.as_ref()?.findings;
+        let is_other = !original.iter().any(|name| name == finding.name());
+        (is_other && !shrunk.failure.is_statistical()).then_some(finding)
     }
 
     /// Stores the scenario, and returns the command that runs it.

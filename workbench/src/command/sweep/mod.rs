@@ -151,7 +151,7 @@ pub(super) fn sweep(
     }
     if let Some(seed) = example.shrinkable_seed() {
         let shrink = limits.jobs.add_to(options.shrink_command(seed));
-        print_stderr(&format!("The smallest run that fails like seed {seed}: {shrink}"));
+        print_stderr(&format!("To shrink seed {seed}: {shrink}"));
     }
     print_hint(&options.store, &options.prune());
     let count = seeds.end - seeds.start;

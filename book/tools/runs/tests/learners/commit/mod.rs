@@ -238,7 +238,10 @@ fn a_failure_among_many_late_requests_shrinks_to_a_small_run() {
     let wrong = server("commit-record: a read-only transaction skips the record");
     let seed = wrong.first_failing(WATCHED).expect("a failing seed").seed;
     assert!(wrong.options().for_seed(seed).introduction().contains("late request"));
-    assert!(wrong.smallest(seed) <= SMALL);
+    let shrunk = shrink(&wrong.program, &wrong.options(), seed, |_, _| true).unwrap();
+    let text = shrunk.in_words(0.0, None);
+    assert!(shrunk.case.operations().len() <= SMALL, "{text}");
+    assert!(text.starts_with("G-single") && text.contains("(originally G-nonadjacent"), "{text}");
 }
 
 #[test]
