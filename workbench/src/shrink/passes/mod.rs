@@ -73,6 +73,7 @@ impl<J: Judge> Search<J> {
         // Simulated time is expensive if idle nodes send heartbeats. Assume that they do if liveness is checked.
         self.is_time_expensive = self.best.options.added().liveness.is_some()
             || self.best.is_chaotic()
+            || self.best.has_late_requests()
             || self.best.options.is_general_race();
         self.narrow(first)?;
         self.refine(MAX_CYCLES)?;

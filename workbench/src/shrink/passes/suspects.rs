@@ -17,13 +17,14 @@
 //! Other schedules delay one of n0's messages instead, or let the suspects race without any fault. Each schedule is so
 //! short that dozens of them cost less than one attempt at the original run.
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
 use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use world::endpoint::Endpoint;
+use world::network::Distribution;
 use world::network::delays::Delay;
 use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use world::plan::generator::Assignment;
@@ -57,6 +58,10 @@ const SECOND: Duration = Duration::from_secs(1);
 
 /// An outage that outlasts a client's timeout.
 const LONG_OUTAGE: Duration = Duration::from_secs(6);
+
+/// The mean latencies whose spikes make a request late.
+const LATE_LATENCIES: RangeInclusive<Duration> =
+    Duration::from_millis(100)..=Duration::from_millis(600);
 
 /// For how long a schedule's messages can be late, if the original run has late requests.
 const LATE_PERIOD: Duration = Duration::from_secs(8);
@@ -239,9 +244,12 @@ impl Scheduler {
 }
 
 impl Case {
-    /// Whether the case comes from the race `late-request`, and still has its random latencies.
+    /// Whether the case has the random latencies of the race `late-request`. A scenario file doesn't name its race, so
+    /// this looks at the conditions. Churn can have such latencies too, but it also has a liveness check.
     pub(super) fn has_late_requests(&self) -> bool {
-        self.options.is_general_race() && self.options.conditions().draws_latencies()
+        self.options.latency_dist == Some(Distribution::Spiky)
+            && LATE_LATENCIES.contains(&self.options.latency)
+            && self.options.added().liveness.is_none()
     }
 
     /// Whether the case is a long run of several nodes, with both outages and random latencies. Delta debugging often
