@@ -27,7 +27,7 @@ impl Transactions {
     }
 
     /// Whether a read skips the acknowledged `element` but shows a later append, and no read shows `element` from then
-    /// on. The first condition excludes a stale read, and the second a split brain in which both sides still answer.
+    /// on. The first condition excludes a stale read, and the second an element that clients could still read.
     fn is_lost(&self, element: ValueId) -> bool {
         let writer = |value: ValueId| self.known.values[value].writer.map(|index| &self.all[index]);
         let append = writer(element).filter(|append| append.kind == Kind::Ok);
