@@ -266,3 +266,12 @@ fn an_append_is_called_lost_only_if_its_list_continues_without_it() {
         assert!(!text.contains("lost write"), "{text}");
     }
 }
+
+#[test]
+fn a_list_that_ends_with_a_duplicate_is_not_explained_as_a_stale_read() {
+    let transactions = json!([[["append", 1, 2]], [["append", 1, 1]], [["r", 1, [2, 1, 2]]]]);
+    let (run, results) = check(TxnListAppend, transactions);
+    let explanation = results.workload.explain(&nodes(), &run.history, &mut &b""[..]).unwrap();
+    let text = explanation.in_words(&[]);
+    assert!(text.contains("duplicate-elements") && !text.contains("last element"), "{text}");
+}

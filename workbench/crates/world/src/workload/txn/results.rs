@@ -304,6 +304,7 @@ impl WorkloadResults for TransactionResults {
             let is_explainable = |evidence: &&Evidence| match evidence {
                 Evidence::Certain => false,
                 Evidence::Altered(_) => true,
+                Evidence::Cycle(links) if transactions.depends_on_duplicates(links) => false,
                 _ => !(has_altered && is_artefact(evidence)),
             };
             let evidence = analysis.anomalies[&anomaly].iter().filter(is_explainable);

@@ -6,10 +6,19 @@ mod lost_write;
 
 use std::collections::BTreeSet;
 
-use super::check::evidence::Evidence;
+use super::check::evidence::{Dependency, Evidence};
+use super::check::graph::Relation;
 use super::check::transaction::{StepId, Transactions, ValueId};
 
 impl Transactions {
+    /// Whether a cycle depends on what follows a list with duplicates. Such a list doesn't end at one position of its
+    /// key's order, so the cycle may not be real.
+    pub(super) fn depends_on_duplicates(&self, cycle: &[Dependency]) -> bool {
+        let anti_dependencies = cycle.iter().filter(|link| link.relation == Relation::ReadWrite);
+        let lists = anti_dependencies.filter_map(|link| self.micro_operation(link.before).shown());
+        lists.filter_map(<[ValueId]>::split_last).any(|(last, earlier)| earlier.contains(last))
+    }
+
     /// The transactions in the `evidence`. An explanation calls them T1, T2, and so on, in this order.
     pub fn involved(&self, evidence: &Evidence) -> Vec<usize> {
         let reader = |list: &[ValueId]| self.reads().find(|(_, _, shown)| *shown == list);
