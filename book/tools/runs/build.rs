@@ -78,7 +78,6 @@ const OMITTED_RULES: &str = "book/tools/runs/omitted_rules.toml";
 #[serde(deny_unknown_fields)]
 struct OmittedRules {
     passes: BTreeMap<String, Mutation>,
-    #[serde(default)]
     fails: BTreeMap<String, Mutation>,
 }
 
