@@ -44,13 +44,7 @@ pub fn brief_rejoin(plan: &mut Planner) {
     plan.settle();
     plan.cut(&Group::pairs().filter(|pair| *pair != (Right, Middle)).collect::<Vec<_>>());
     plan.wait(plan.timeout * 2);
-    plan.isolate(Left);
-    plan.wait(plan.timeout * 3);
-    plan.write(Right);
-    plan.settle();
-    plan.read(Right);
-    plan.heal();
-    plan.wait(plan.timeout);
+    fail_over_from_left(plan);
 }
 
 /// Cuts Left off while the other groups write, and then reads from Left. The replies that Middle sent just before the
@@ -158,6 +152,11 @@ pub fn needless_snapshot(plan: &mut Planner) {
     plan.cut(&[(Left, Middle), (Left, Right)]);
     plan.hold_since(start, Middle, Left);
     plan.settle();
+    fail_over_from_left(plan);
+}
+
+/// Cuts Left off until the other groups have a leader. A write and a read then show whether that leader has lost data.
+fn fail_over_from_left(plan: &mut Planner) {
     plan.isolate(Left);
     plan.wait(plan.timeout * 3);
     plan.write(Right);
