@@ -77,10 +77,8 @@ pub fn processor_time() -> Duration {
 
 #[test]
 fn every_raft_bug_is_found_without_claims() {
-    let missed = BUGS.into_iter().filter(|&(bug, challenge)| {
-        with_bug(challenge, vec![bug]).first_failing(WATCHED).is_none()
-    });
-    assert_eq!(missed.collect::<Vec<_>>(), []);
+    let missed = bugs().into_iter().filter(|bug| !bug.is_found(WATCHED));
+    assert_eq!(missed.map(|bug| bug.name()).collect::<Vec<_>>(), [""; 0]);
 }
 
 #[test]
@@ -99,7 +97,7 @@ fn each_stage_fails_the_next_challenge() {
         ("raft-log", "raft-dedup"),
     ] {
         let stage = Solution { challenge, does: stage, program: named(stage), is: Is::Wrong };
-        assert!(stage.first_failing(WATCHED).is_some(), "{}", stage.name());
+        assert!(stage.is_found(WATCHED), "{}", stage.name());
     }
 }
 

@@ -184,14 +184,14 @@ fn server(does: &str) -> Solution {
 fn each_stage_fails_the_next_challenge() {
     let servers = servers(&[Is::Wrong, Is::Large]);
     for stage in servers.iter().filter(|server| server.does == "the previous stage") {
-        assert!(stage.first_failing(1..=100).is_some(), "{}", stage.name());
+        assert!(stage.is_found(1..=100), "{}", stage.name());
     }
 }
 
 #[test]
 fn bugs_and_shortcuts_are_found() {
     let mut missed = servers(&[Is::Wrong, Is::Large]);
-    missed.retain(|wrong| wrong.first_failing(WATCHED).is_none());
+    missed.retain(|wrong| !wrong.is_found(WATCHED));
     assert_eq!(missed.iter().map(Solution::name).collect::<Vec<_>>(), [""; 0]);
 }
 

@@ -46,6 +46,16 @@ static ALLOCATOR: workbench::Allocator = workbench::Allocator;
 /// The seeds that `make watch` sweeps.
 const WATCHED: RangeInclusive<u64> = 1..=100;
 
+/// Bugs that hardly any seed shows, each with a seed that does. Trying it first saves hundreds of valid runs.
+const RARE_BUGS: [(&str, u64); 6] = [
+    ("Figure8", 402),
+    ("a pre-vote resets the voter's timer", 118),
+    ("installs an old snapshot", 333),
+    ("ignores versions", 418),
+    ("a removed leader counts itself", 113),
+    ("breaks locks after 30 s", 40),
+];
+
 /// The most operations that a shrunk run may have.
 const SMALL: usize = 10;
 
@@ -150,9 +160,16 @@ impl Solution {
         format!("{} --draw {more}", Stage::named(self.challenge).flags).parse().unwrap()
     }
 
-    fn first_failing(&self, seeds: RangeInclusive<u64>) -> Option<SeedOutcome> {
+    fn first_failing(&self, seeds: impl Iterator<Item = u64>) -> Option<SeedOutcome> {
         let options = self.options();
         seeds.map(|seed| judge_seed(&self.program, &options, seed)).find(|run| !run.is_valid())
+    }
+
+    /// Whether any of the `seeds` fails.
+    fn is_found(&self, seeds: RangeInclusive<u64>) -> bool {
+        let known =
+            RARE_BUGS.iter().find(|(does, seed)| *does == self.does && seeds.contains(seed));
+        self.first_failing(known.map(|(_, seed)| *seed).into_iter().chain(seeds)).is_some()
     }
 
     /// A line that says why the solution doesn't pass a sweep of `seeds`, if it doesn't.
@@ -187,7 +204,7 @@ fn wrong_solutions_are_found_and_their_smallest_runs_are_small() {
 #[test]
 fn bugs_that_need_a_large_run_are_found() {
     for wrong in solutions(&[Is::Large]) {
-        assert!(wrong.first_failing(WATCHED).is_some(), "{}", wrong.name());
+        assert!(wrong.is_found(WATCHED), "{}", wrong.name());
     }
 }
 

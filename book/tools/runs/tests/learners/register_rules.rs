@@ -26,6 +26,6 @@ fn a_register_that_omits_a_rule_fails_its_challenge() {
     for (challenge, twists) in BUGS {
         let program = twisted::<Server, _>(twists);
         let wrong = Solution { challenge, does: "omits a rule", program, is: Is::Wrong };
-        assert!(wrong.first_failing(WATCHED).is_some(), "{challenge}: {twists:?}");
+        assert!(wrong.is_found(WATCHED), "{challenge}: {twists:?}");
     }
 }

@@ -130,7 +130,7 @@ pub fn servers(kinds: &[Is]) -> Vec<Solution> {
 #[test]
 fn bugs_and_shortcuts_are_found() {
     let mut missed = servers(&[Is::Wrong, Is::Large]);
-    missed.retain(|wrong| wrong.first_failing(WATCHED).is_none());
+    missed.retain(|wrong| !wrong.is_found(WATCHED));
     assert_eq!(missed.iter().map(Solution::name).collect::<Vec<_>>(), [""; 0]);
 }
 
