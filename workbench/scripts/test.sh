@@ -49,7 +49,7 @@ test_quickly() {
     # This reuses the libraries that `make run` has built.
     cargo_test "common shared-features" --tests --config .cargo/unoptimised.toml
     summarise common
-    cargo_test "verdict-tests $top_level_stages" --test all -- \
+    cargo_test "verdict-tests $top_level_stages" $many_servers --test all -- \
         $(printf -- '--skip %s ' $slow_tests)
     summarise "the top-level stages and the known-bad nodes"
     # One at a time, so that a stage that doesn't compile yet doesn't stop the others.
@@ -183,7 +183,7 @@ all:)
     ;;
 rest:)
     # With the same packages as in `test_quickly`, cargo builds nothing again.
-    cargo_test "verdict-tests $top_level_stages" --test all -- $slow_tests
+    cargo_test "verdict-tests $top_level_stages" $many_servers --test all -- $slow_tests
     tested_stages=$top_level_stages
     test_packages "$all_packages" "common verdict-tests"
     ;;
