@@ -11,6 +11,7 @@ tested_stages=''
 # The tests of known-bad nodes that `make test` leaves to `make test-rest`.
 slow_tests='after_faults::every_check_finds table::every_invalid_run requirements::a_sweep storms::'
 many_servers='--config .cargo/many-servers.toml'
+unoptimised='--config .cargo/unoptimised.toml'
 
 cargo() { command ${CARGO:-cargo} "$@"; }
 make_program() { sh workbench/crates/make/start.sh "$@"; }
@@ -47,7 +48,7 @@ summarise() { summary="$summary  $result  $1\n"; }
 
 test_quickly() {
     # This reuses the libraries that `make run` has built.
-    cargo_test "common shared-features" --tests --config .cargo/unoptimised.toml
+    cargo_test "common shared-features" --tests $unoptimised
     summarise common
     cargo_test "verdict-tests $top_level_stages" $many_servers --test all -- \
         $(printf -- '--skip %s ' $slow_tests)
@@ -91,7 +92,7 @@ END
 # test_packages PACKAGES [TESTED]: runs all tests of the packages, but only the doctests of the packages TESTED.
 test_packages() {
     group_packages "$@"
-    cargo_test "$libraries" --tests --config .cargo/unoptimised.toml
+    cargo_test "$libraries" --tests $unoptimised
     # For these stages, `--tests` would also build two test programs that contain no test.
     cargo_test "$stages" $many_servers --test '*'
     # The tests named PAGE.md come last, because with INSTA_UPDATE, the others can change the pages.
@@ -160,7 +161,7 @@ test_in_browser() {
         ! grep -rqsF -e "$stage" workbench/crates/browser-tests/tests ||
             (CARGO="${CARGO:-cargo} $many_servers" && export CARGO && make_program --build-simulation "$stage")
     done
-    cargo_test browser-tests
+    cargo_test browser-tests $unoptimised
 }
 
 tutorial_stages=$(make_program --stage-packages)
