@@ -75,10 +75,10 @@ fuzz:
 soak:
 	@$(check_variables)
 	$(foreach seed_,$(shell date +%s),WORKBENCH_SEED=$(seed_) PROPTEST_RNG_SEED=$(seed_)) \
-		$(CARGO) test --package common --package workbench --tests
-	$(CARGO) test --package workbench --test processes --test contract -- --ignored
+		$(CARGO) test --package common --package workbench --package contract-tests --tests
+	$(CARGO) test --package workbench --package contract-tests --test processes --test contract -- --ignored
 	$(CARGO) test --package workbench --lib --test all -- --ignored --nocapture --test-threads 1
-	$(CARGO) test --package verdict-tests --tests -- --ignored
+	$(CARGO) test --package verdict-tests --package workbench-make --tests -- --ignored
 	$(CARGO) test --package book-runs --tests -- --ignored --nocapture --test-threads 1
 	$(CARGO) run --package book-runs --example omitted_rules
 	$(CARGO) test --manifest-path book/library/Cargo.toml

@@ -3,14 +3,13 @@
 use broadcast_3b as forwards;
 use broadcast_3c as retries;
 use common::Handler;
+use known_bad::logs::at_service::{Compares, Lists};
 use runner::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::output::seed_outcome::SeedOutcome;
 use workbench::simulation::judge_run;
 use workbench::sweep::comparison::{ComparedStage, Comparison};
 use workbench::sweep::judge_seed;
-
-use crate::known_bad::logs::at_service::{Compares, Lists};
 
 /// An outcome as a sweep stores it.
 fn outcome(seed: u64, verdict: &str, more: &str) -> SeedOutcome {

@@ -7,6 +7,14 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use common::{Handler, Mutex, Node, Result};
+use known_bad::counters::{AtService, ForwardsAll, Gossiper, ReadsThePresent};
+use known_bad::logs::in_memory::{Faultless, InMemory};
+use known_bad::logs::leaders::{Leaders, ReportsTimeout};
+use known_bad::protocol::answers_late;
+use known_bad::registers::{Proxy, ThroughLinKv};
+use known_bad::transactions::at_service::InLinKv;
+use known_bad::transactions::one_node::{OneNode, Serial};
+use known_bad::transactions::replicas::{ForwardsWholeTransactions, Replicated};
 use runner::cluster::tasks::Program;
 use serde_json::{Value, json};
 use tokio::select;
@@ -23,15 +31,6 @@ use world::workload::WorkloadKind::{
     self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister,
     UniqueIds,
 };
-
-use crate::known_bad::counters::{AtService, ForwardsAll, Gossiper, ReadsThePresent};
-use crate::known_bad::logs::in_memory::{Faultless, InMemory};
-use crate::known_bad::logs::leaders::{Leaders, ReportsTimeout};
-use crate::known_bad::protocol::answers_late;
-use crate::known_bad::registers::{Proxy, ThroughLinKv};
-use crate::known_bad::transactions::at_service::InLinKv;
-use crate::known_bad::transactions::one_node::{OneNode, Serial};
-use crate::known_bad::transactions::replicas::{ForwardsWholeTransactions, Replicated};
 
 const SEEDS: u64 = 10;
 

@@ -13,7 +13,6 @@ mod determinism;
 mod draw;
 mod explain;
 mod imported;
-mod known_bad;
 mod lab;
 mod node_state;
 mod outages;

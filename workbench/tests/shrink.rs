@@ -1,6 +1,9 @@
 //! Tests that shrinking makes a failing run small, and that the result still fails.
 
 use common::{Handler, Node};
+use known_bad::counters::{ForwardsOnce, Gossiper};
+use known_bad::logs::leaders::{Leaders, SendsAgain};
+use known_bad::transactions::one_node::{KeepsWhatFailed, OneNode};
 use runner::cluster::tasks::Program;
 use serde_json::{Value, json};
 use workbench::Stage;
@@ -10,10 +13,6 @@ use workbench::simulation::judge_run;
 use world::checker::{Finding, Verdict};
 use world::error::Error;
 use world::plan::scenario::{Action, ScenarioFile, Step};
-
-use crate::known_bad::counters::{ForwardsOnce, Gossiper};
-use crate::known_bad::logs::leaders::{Leaders, SendsAgain};
-use crate::known_bad::transactions::one_node::{KeepsWhatFailed, OneNode};
 
 fn shrunk(flags: &str, seed: u64) -> Result<Shrunk, Error> {
     shrink(&Program::of::<broadcast_3b::Server>(), &flags.parse().unwrap(), seed, |_, _| true)

@@ -1,10 +1,10 @@
 //! `--one-final-reader`: only the first node gets final reads.
 
+use known_bad::transactions::one_node::{OneNode, Serial};
 use workbench::simulation::JudgedRun;
 use world::checker::Verdict;
 
 use super::{findings, run_scenario};
-use crate::known_bad::transactions::one_node::{OneNode, Serial};
 
 /// One append at that `node`, in a cluster whose nodes share nothing.
 fn append_at(node: &str, has_one_reader: bool) -> JudgedRun {

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use known_bad::registers::KeysInMemory;
+use known_bad::transactions::one_node::{OneNode, Serial};
 use runner::cluster::tasks::Program;
 use workbench::shrink::{FailureKind, Shrunk, shrink};
 use world::checker::{Finding, Verdict};
@@ -10,8 +12,6 @@ use world::time::Time;
 
 use super::servers::{Forgets, NeedsAll, NeedsMajority, ReadsNull, StartsSlowly, WithoutCas};
 use super::{explanation, findings, rejection, run, run_scenario};
-use crate::known_bad::registers::KeysInMemory;
-use crate::known_bad::transactions::one_node::{OneNode, Serial};
 
 const CHURN: &str =
     "-w unique-ids --node-count 5 --nemesis partition,kill --liveness 5 --churn --draw";

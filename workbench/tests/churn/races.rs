@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use known_bad::registers::KeysInMemory;
 use workbench::options::Options;
 use world::checker::Verdict;
 
 use super::servers::NeedsMajority;
 use super::{findings, rejection, run, run_scenario};
-use crate::known_bad::registers::KeysInMemory;
 
 const CHURN: &str = "-w unique-ids --node-count 5 --liveness 5 --churn";
 

@@ -1,5 +1,7 @@
 //! `--read-fraction`: a share of the operations is made read-only.
 
+use known_bad::registers::KeysInMemory;
+use known_bad::transactions::at_service::InLinKv;
 use workbench::options::Options;
 use world::checker::Verdict;
 use world::plan::scenario::Action;
@@ -7,8 +9,6 @@ use world::record::history::Value;
 use world::workload::Results;
 
 use super::{rejection, run, run_scenario};
-use crate::known_bad::registers::KeysInMemory;
-use crate::known_bad::transactions::at_service::InLinKv;
 
 /// The percentage of read-only operations in the plan of a seed.
 fn percent_read_only(flags: &str) -> usize {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
+use known_bad::transactions::one_node::{OneNode, Serial};
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
@@ -18,7 +19,6 @@ use world::record::liveness::probes;
 use world::record::membership::{MembershipHistory, changes};
 
 use super::{explanation, findings, rejection, run, run_scenario};
-use crate::known_bad::transactions::one_node::{OneNode, Serial};
 
 /// A grow-only set whose nodes send each value to all other nodes, or else only to the initial members. It also
 /// generates IDs, as long as an initial member answers or `REACHES_SPARES` is set.

@@ -3,10 +3,9 @@
 use std::time::Duration;
 
 use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
+use known_bad::registers::{KeysInMemory, Request, Response};
 use serde_json::{Value as Json, json};
 use tokio::time::Instant;
-
-use crate::known_bad::registers::{KeysInMemory, Request, Response};
 
 /// Generates an ID once a majority of the cluster (or `ALL` nodes) has acknowledged a ping. Loses
 /// its counter on restart, unless `SAVES` is set.

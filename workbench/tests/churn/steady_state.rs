@@ -3,6 +3,9 @@
 use std::collections::BTreeSet;
 
 use common::Handler;
+use known_bad::registers::KeysInMemory;
+use known_bad::steady_state::*;
+use known_bad::transactions::at_service::InLinKv;
 use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
 use workbench::options::Options;
@@ -15,9 +18,6 @@ use world::time::Time;
 
 use super::servers::NeedsAll;
 use super::{explanation, findings, rejection, run, run_scenario};
-use crate::known_bad::registers::KeysInMemory;
-use crate::known_bad::steady_state::*;
-use crate::known_bad::transactions::at_service::InLinKv;
 
 const LISTS: &str = "workload = 'txn-list-append'\nnode-count = 3\nliveness = 2\n";
 const ALL_CHECKS: &str = "--max-disk-overhead 300 --write-free-reads --max-downtime 400";

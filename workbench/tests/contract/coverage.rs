@@ -6,11 +6,9 @@ use std::process::Command;
 
 use libtest_mimic::{Failed, Trial};
 
-use crate::command::workbench;
 use crate::matrix::{VARIATIONS, Variation};
+use crate::sandbox::{REPOSITORY, WORKBENCH};
 use crate::subjects::{SUBJECTS, Symptom};
-
-const REPOSITORY: &str = env!("CARGO_WORKSPACE_DIR");
 
 /// The commands and make goals that `exercise.rs` types.
 const EXERCISED: &str =
@@ -44,7 +42,7 @@ fn every_fault_is_a_variation() -> Result<(), Failed> {
 }
 
 fn every_command_is_exercised() -> Result<(), Failed> {
-    let help = stdout(workbench().arg("--help"));
+    let help = stdout(Command::new(WORKBENCH).env_clear().arg("--help"));
     let commands = help.lines().skip_while(|line| *line != "Commands:").skip(1);
     let commands = commands.take_while(|line| !line.is_empty());
     let mut names: Vec<_> =
@@ -85,7 +83,7 @@ fn require<'a>(
 
 /// The possible values of a flag of `workbench test`.
 fn values_of(flag: &str) -> Vec<String> {
-    let help = stdout(workbench().args(["test", "--help"]));
+    let help = stdout(Command::new(WORKBENCH).env_clear().args(["test", "--help"]));
     let lines = help.lines().skip_while(|line| !line.contains(&format!("{flag} <"))).skip(1);
     let lines = lines
         .skip_while(|line| !line.contains("Possible values:"))

@@ -6,16 +6,15 @@
 //! user would, and then runs each command that the output suggests.
 //!
 //! ```sh
-//! cargo test -p workbench --test contract                             # a sample
-//! cargo test -p workbench --test contract -- --include-ignored keys:: # every combination of one subject
+//! cargo test -p contract-tests                                 # the small sample (`sample.rs`)
+//! cargo test -p contract-tests -- --include-ignored pairwise:: # the pairwise sample
+//! cargo test -p contract-tests -- --include-ignored keys::     # every combination of one subject
 //! ```
 //!
 //! A failing case lists its violations, and keeps its folder, in which `output/` has each command and what it printed.
 //!
 //! The name of the symlink that starts this program selects its role (`sandbox.rs`).
 
-#[path = "../command.rs"]
-mod command;
 mod coverage;
 mod exercise;
 mod machine;
@@ -24,13 +23,12 @@ mod page;
 mod printed;
 mod programs;
 mod rules;
+mod sample;
 mod sandbox;
 mod server;
 mod session;
 mod stored;
 mod subjects;
-#[path = "../custom/tickets.rs"]
-mod tickets;
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -73,15 +71,19 @@ fn run_tests() -> ExitCode {
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     arguments.test_threads.get_or_insert(processors * CASES_PER_PROCESSOR);
     let (cases, make_program) = (matrix::all_cases(), sandbox::build_make_program());
-    let sample = matrix::pairwise_sample(&cases);
+    let pairwise = sample::pairwise(&cases);
+    let small = sample::small(&cases, &pairwise);
     let mut cases: Vec<_> = cases.into_iter().enumerate().collect();
     // Real processes take longest, so they start first.
     cases.sort_by_key(|(_, case)| case.host == Host::Simulated);
     let trials = cases.into_iter().filter_map(|(index, case)| {
-        let (make_program, is_sampled) = (make_program.clone(), sample.contains(&index));
+        let (make_program, is_sampled) = (make_program.clone(), small.contains(&index));
         // Thousands of ignored tests would bury the others.
-        let is_listed = is_sampled || arguments.ignored || arguments.include_ignored;
-        let trial = Trial::test(case.name(), move || test(case, &make_program));
+        let runs_ignored = arguments.ignored || arguments.include_ignored;
+        let is_listed = if runs_ignored { !case.is_skipped() } else { is_sampled };
+        let prefix = if pairwise.contains(&index) { "pairwise::" } else { "" };
+        let trial =
+            Trial::test(format!("{prefix}{}", case.name()), move || test(case, &make_program));
         is_listed.then(|| trial.with_ignored_flag(!is_sampled || case.is_skipped()))
     });
     let trials = trials.chain(coverage::trials()).collect();
@@ -89,7 +91,7 @@ fn run_tests() -> ExitCode {
 }
 
 fn test(case: Case, make_program: &Path) -> Result<(), Failed> {
-    let mut seed = command::default_seed().parse()?;
+    let mut seed = sandbox::default_seed().parse()?;
     let mut attempts = 1..=ATTEMPTS;
     let session = loop {
         let mut session = Session::new(case, make_program);

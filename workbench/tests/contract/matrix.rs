@@ -1,11 +1,5 @@
 //! The test matrix: all combinations of a subject, a command, a host and a variation.
 
-use std::collections::BTreeSet;
-
-use rand::SeedableRng;
-use rand::rngs::StdRng;
-use rand::seq::SliceRandom;
-
 use crate::server::Bug;
 use crate::subjects::{SUBJECTS, Subject, Symptom};
 
@@ -53,7 +47,7 @@ pub const COMMANDS: [Command; 6] = {
     [Run, Compare, Shrink, Sweep, Interrupt, Watch]
 };
 
-const HOSTS: [Host; 3] = [Host::Simulated, Host::Processes, Host::MakeProcesses];
+pub const HOSTS: [Host; 3] = [Host::Simulated, Host::Processes, Host::MakeProcesses];
 
 pub const VARIATIONS: [Variation; 8] = {
     use Variation::*;
@@ -91,7 +85,8 @@ impl Case {
         Case { host: if needs_program { Host::Processes } else { self.host }, ..self }
     }
 
-    fn values(&self) -> [String; 4] {
+    /// The names of the subject, the command, the host and the variation.
+    pub fn values(&self) -> [String; 4] {
         let variation = match self.variation {
             Variation::Faults(faults) => faults.replace(',', "_"),
             other => format!("{other:?}"),
@@ -131,49 +126,7 @@ impl Case {
             has_clock_faults || command == Command::Compare || subject.bug == Bug::Storms;
         variation_fits && !(is_real && needs_simulation)
     }
-
-    /// The pairs of values that this case covers, each with the indices of its two dimensions.
-    fn pairs(&self) -> Vec<(usize, usize, String)> {
-        // A stage's runs are long, so sample only the plain run, which also tests `make shrink`.
-        let is_plain_run = (self.command, self.host, self.variation)
-            == (Command::Run, Host::Simulated, Variation::Fixed);
-        if self.subject.stage.is_some() && !is_plain_run {
-            return vec![];
-        }
-        let values = self.values();
-        let dimensions = (0..4).flat_map(|second| (0..second).map(move |first| (first, second)));
-        let required =
-            dimensions.filter(|&(first, second)| first > 0 || self.is_sampled_with(second));
-        required.map(|(i, j)| (i, j, format!("{} {}", values[i], values[j]))).collect()
-    }
-
-    /// Whether the sample must pair the subject with this case's value in `dimension`. There are many subjects, so each
-    /// gets the first value of a dimension, and every other one of the rest. Neighbouring subjects get opposite halves.
-    fn is_sampled_with(&self, dimension: usize) -> bool {
-        let subject = SUBJECTS.iter().position(|subject| subject.name == self.subject.name);
-        let value = match dimension {
-            1 => COMMANDS.iter().position(|command| *command == self.command),
-            2 => HOSTS.iter().position(|host| *host == self.host),
-            _ => VARIATIONS.iter().position(|variation| *variation == self.variation),
-        };
-        subject.zip(value).is_some_and(|(subject, value)| value == 0 || (subject + value) % 2 == 0)
-    }
-
-    /// Roughly how long the case takes. Real processes are slow, especially in a search.
-    fn cost(&self) -> usize {
-        let is_quick = ["echo", "unique-ids", "lin-kv"].contains(&self.subject.workload)
-            && !self.subject.flags.contains("--liveness")
-            && self.variation != Variation::Churn;
-        match (self.host, self.command) {
-            (Host::Simulated, _) => 1,
-            (_, Command::Run) => 4,
-            _ if is_quick => 16,
-            _ => MAX_COST,
-        }
-    }
 }
-
-const MAX_COST: usize = 128;
 
 /// Every possible combination.
 pub fn all_cases() -> Vec<Case> {
@@ -192,27 +145,4 @@ pub fn all_cases() -> Vec<Case> {
     }
     cases.retain(Case::is_possible);
     cases
-}
-
-/// The indexes of some `cases` that together cover all their [`Case::pairs`]. Repeatedly takes the case that adds the most
-/// pairs for its cost.
-pub fn pairwise_sample(cases: &[Case]) -> BTreeSet<usize> {
-    let pairs: Vec<_> = cases.iter().map(Case::pairs).collect();
-    let all: Vec<_> = pairs.iter().flatten().collect::<BTreeSet<_>>().into_iter().collect();
-    let number = |pair| all.binary_search(&pair).expect("one of all pairs");
-    let pairs: Vec<Vec<usize>> = pairs.iter().map(|of| of.iter().map(number).collect()).collect();
-    let (mut is_covered, mut sample) = (vec![false; all.len()], BTreeSet::new());
-    // Shuffle to break ties, which would otherwise all favour the same subject.
-    let mut order: Vec<usize> = (0..cases.len()).collect();
-    order.shuffle(&mut StdRng::seed_from_u64(1));
-    while is_covered.contains(&false) {
-        let gain = |index: &usize| {
-            let new = pairs[*index].iter().filter(|pair| !is_covered[**pair]).count();
-            new * MAX_COST / cases[*index].cost()
-        };
-        let best = order.iter().copied().max_by_key(gain).expect("a case");
-        pairs[best].iter().for_each(|pair| is_covered[*pair] = true);
-        sample.insert(best);
-    }
-    sample
 }

@@ -8,7 +8,7 @@ use crate::stored::{Outcome, Stored};
 use crate::subjects::Symptom;
 
 /// How a command line starts.
-const PROGRAMS: [&str; 3] = ["make ", "workbench ", "cargo run "];
+const PROGRAMS: [&str; 4] = ["make ", "workbench ", "target/debug/workbench ", "cargo run "];
 
 /// Runs each command in the output, and the first command on each page. `outcomes` are the runs
 /// that the commands refer to.

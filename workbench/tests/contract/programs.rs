@@ -3,10 +3,10 @@
 use std::process::ExitCode;
 
 use common::Handler;
+use known_bad::tickets::Tickets;
 
 use crate::server::{Bug, Server};
 use crate::subjects::Subject;
-use crate::tickets::Tickets;
 
 /// A server's `main` functions.
 pub struct Programs {

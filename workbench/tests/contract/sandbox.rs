@@ -15,13 +15,18 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use tempfile::TempDir;
 use tokio::time::Instant;
 
-use crate::command::default_seed;
 use crate::subjects::{SUBJECT, Subject};
 
 /// Far longer than any command here takes, even on an overloaded machine.
 const PATIENCE: Duration = Duration::from_secs(900);
 
-const REPOSITORY: &str = env!("CARGO_WORKSPACE_DIR");
+pub const REPOSITORY: &str = env!("CARGO_WORKSPACE_DIR");
+pub const WORKBENCH: &str = env!("CARGO_BIN_EXE_contract-workbench");
+
+/// The first seed of each case. `make soak` varies it.
+pub fn default_seed() -> String {
+    env::var("WORKBENCH_SEED").unwrap_or_else(|_| "1".to_owned())
+}
 
 /// Builds the program behind the Makefile, as make would, and returns its path.
 pub fn build_make_program() -> PathBuf {
@@ -62,7 +67,7 @@ impl Sandbox {
         let this = env::current_exe().expect("the path of this program");
         sandbox.link("Makefile", &Path::new(REPOSITORY).join("Makefile"));
         sandbox.link("target/make/program", make_program);
-        sandbox.link("target/debug/workbench", Path::new(env!("CARGO_BIN_EXE_workbench")));
+        sandbox.link("target/debug/workbench", Path::new(WORKBENCH));
         sandbox.link("target/debug/cargo", &this);
         sandbox.write("workbench/crates/make/start.sh", "exec target/make/program \"$@\"\n");
         sandbox.write("workbench/challenges.mk", &format!("task = {challenge}\n"));

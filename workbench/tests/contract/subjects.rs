@@ -1,8 +1,9 @@
 //! The known-bad nodes: for each workload and each kind of finding, a bug and its symptom.
 
+use known_bad::tickets;
+
 use self::Symptom::{Abort, Invalid, NoVerdict, Warning};
 use crate::server::{Bug, CORRUPT_ELEMENT, LAST_WORDS};
-use crate::tickets;
 
 /// The environment variable that tells the servers their subject.
 pub const SUBJECT: &str = "CONTRACT_SUBJECT";

@@ -4,14 +4,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use common::{Error, ErrorCode, Handler, Node, Result};
+use known_bad::tickets::Tickets;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use workbench::custom::{Client, History, Outcome, Random, Violation, Workload};
 use workbench::options::Options;
 use workbench::shrink::story;
 use workbench::{Simulated, Stage};
-
-use super::tickets::Tickets;
 
 /// Each node's name says what it does. `to-x` redirects to the node x.
 struct Server(Node, AtomicU64);

@@ -6,12 +6,12 @@ mod lease;
 mod model;
 mod probes;
 mod sessions;
-mod tickets;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use common::{Error, ErrorCode, Handler, Node, Result};
+use known_bad::tickets::{Request, Response, Tickets};
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -20,8 +20,6 @@ use workbench::options::Options;
 use workbench::sweep::{Next, Sweep};
 use workbench::{Finding, Simulated, Stage, Verdict};
 use world::plan::scenario::ScenarioFile;
-
-use self::tickets::{Request, Response, Tickets};
 
 /// Each node counts its own tickets. The node's name selects a mistake.
 struct Counter(Node, AtomicU64);

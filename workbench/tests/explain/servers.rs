@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use common::{Handler, Mutex, Node, Result};
+use known_bad::broadcast::Flaw;
 use serde_json::{Value as Json, json};
-
-use crate::known_bad::broadcast::Flaw;
 
 /// Sends all its values to one peer repeatedly, and ignores what it receives.
 pub struct DeafGossiper {

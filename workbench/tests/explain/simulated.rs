@@ -2,6 +2,7 @@
 
 use broadcast_3b::Server as Forwarder;
 use insta::assert_snapshot;
+use known_bad::broadcast::Server;
 use workbench::simulation::JudgedRun;
 use world::checker::Verdict;
 use world::record::journal::Fate;
@@ -9,7 +10,6 @@ use world::workload::set::{MissingValue, Outcome, Proof};
 
 use crate::explain::servers::{DeafGossiper, Forgets};
 use crate::explain::simulate;
-use crate::known_bad::broadcast::Server;
 
 fn lost(run: &JudgedRun) -> Vec<usize> {
     run.results.workload.values().expect("values").set_full.with(Outcome::Lost)

@@ -173,7 +173,7 @@ fn a_reply_leaves_only_when_the_save_before_it_is_synced() {
 
 #[test]
 fn a_restarted_node_does_not_use_its_message_ids_again() {
-    let run = run(server("values::RIGHT"), include_str!("wrong/all-down.toml"));
+    let run = run(server("values::RIGHT"), include_str!("../known_bad/outages/all-down.toml"));
     let ids = sent(&run, "gossip", "msg_id");
     assert_eq!((ids[0].1, ids[1].1), (1, 1_000_000_001));
 }

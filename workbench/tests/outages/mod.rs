@@ -4,7 +4,6 @@ mod lives;
 mod statics;
 pub mod stories;
 mod verdicts;
-pub mod wrong;
 
 use runner::cluster::tasks::Program;
 use workbench::options::Options;
@@ -18,5 +17,5 @@ fn run(program: Program, scenario: &str) -> JudgedRun {
 }
 
 fn server(name: &str) -> Program {
-    (wrong::named(name).expect("a server of that name").simulated)()
+    (known_bad::outages::named(name).expect("a server of that name").simulated)()
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use known_bad::outages::{CASES, named};
+use known_bad::transactions::one_node::{OneNode, Serial};
 use runner::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::report::diagram::{busiest_window, diagram};
@@ -12,9 +14,7 @@ use workbench::simulation::judge_run;
 use workbench::sweep::judge_seed;
 use workbench::{Stage, Verdict};
 
-use super::wrong::{CASES, named};
 use super::{run, server};
-use crate::known_bad::transactions::one_node::{OneNode, Serial};
 
 /// The options of a short run for the server `name`, with `flags` added.
 fn options(name: &str, flags: &str) -> Options {
@@ -176,7 +176,10 @@ fn with_any_faults_each_seed_chooses_a_mix_that_its_scenario_reproduces() {
 
 #[test]
 fn pictures_show_the_kill_that_lost_a_value() {
-    let run = run(server("values::KEEPS_ALL_IN_MEMORY"), include_str!("wrong/all-down.toml"));
+    let run = run(
+        server("values::KEEPS_ALL_IN_MEMORY"),
+        include_str!("../known_bad/outages/all-down.toml"),
+    );
     let (window, subject) = busiest_window(&run.whole_window(), &run.explanation());
     let svg = diagram(&run.window(window).about(subject), &[]);
     for words in
@@ -201,7 +204,10 @@ fn a_failed_restart_reports_the_damage_to_the_disk() {
 
 #[test]
 fn a_value_that_was_never_sent_comes_with_the_outage_before_it() {
-    let run = run(server("values::EVICTS_A_SILENT_PEER"), include_str!("wrong/one-paused.toml"));
+    let run = run(
+        server("values::EVICTS_A_SILENT_PEER"),
+        include_str!("../known_bad/outages/one-paused.toml"),
+    );
     let why = "  it was never sent to n1\n  n1 was paused from 0.100 s to 1.900 s\n";
     assert!(run.printed().contains(why), "{}", run.printed());
 }

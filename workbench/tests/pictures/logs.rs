@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use known_bad::logs::leaders::{Leaders, ReportsTimeout};
 use runner::cluster::tasks::Program;
 use serde_json::Value as Json;
 use workbench::report::message_window::Window;
@@ -9,8 +10,6 @@ use workbench::report::replay::trace::trace;
 use workbench::simulation::{JudgedRun, judge_run};
 use world::record::history::Kind;
 use world::time::Time;
-
-use crate::known_bad::logs::leaders::{Leaders, ReportsTimeout};
 
 /// An entry: its log, its node (-1 if acknowledged), its offset, and its content (`null` if committed).
 type Shown = (String, i64, i64, String);

@@ -36,14 +36,10 @@ mod statics;
 mod stored;
 mod surroundings;
 mod sweeps;
-#[path = "../custom/tickets.rs"]
-mod tickets;
 mod transactions;
 mod unsimulated;
 mod watch;
 mod watch_program;
-#[path = "../outages/wrong/mod.rs"]
-mod wrong;
 
 use std::process::ExitCode;
 

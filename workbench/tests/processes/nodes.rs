@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::transactions::KeepsWhatItAborts;
-use crate::{bad_nodes, statics, wrong};
+use crate::{bad_nodes, statics};
 
 /// Runs as the node called `name`. Every node first logs its process ID.
 pub fn run(name: &str) -> ExitCode {
@@ -28,7 +28,8 @@ pub fn run(name: &str) -> ExitCode {
         "holds-a-lock" => crate::restarts::hold_a_lock(),
         "keeps-logs" => common::run::<KeepsLogs>(),
         "keeps-what-it-aborts" => common::run::<KeepsWhatItAborts>(),
-        _ => wrong::named(name).map_or_else(|| bad_nodes::run(name), |case| (case.process)()),
+        _ => known_bad::outages::named(name)
+            .map_or_else(|| bad_nodes::run(name), |case| (case.process)()),
     }
 }
 

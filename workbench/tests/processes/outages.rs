@@ -2,10 +2,10 @@
 
 use std::thread;
 
+use known_bad::outages::CASES;
 use rustix::process::Signal;
 
 use crate::harness::{ENDLESS, Launcher, workbench};
-use crate::wrong::CASES;
 
 crate::tests![
     a_restarted_process_keeps_only_its_disk,

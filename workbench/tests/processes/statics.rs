@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use common::{Handler, Node, Result, View};
+use known_bad::tickets::Tickets;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use rustix::process::Signal;
@@ -15,7 +16,6 @@ use tokio::time::{Instant, sleep};
 
 use crate::harness::{ENDLESS, Finished, Launcher};
 use crate::simulated::{RUN_AS_SIMULATION, scenario_of, simulation};
-use crate::tickets::Tickets;
 
 crate::tests![
     a_node_that_loops_in_its_process_is_named,

@@ -106,7 +106,7 @@ impl Watch {
     pub fn start_with_tickets() -> Watch {
         let launcher = launcher("static:tickets", "-- -w tickets --node-count 1 --time-limit 1");
         Watch::of(launcher.with(|command, folder| {
-            let workload = include_str!("../custom/tickets.rs");
+            let workload = include_str!("../known_bad/tickets.rs");
             fs::write(folder.join("my-stage/workload.rs"), workload).expect("a file");
             command
         }))

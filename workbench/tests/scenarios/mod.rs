@@ -8,6 +8,7 @@ mod written;
 use std::collections::BTreeSet;
 
 use common::Handler;
+use known_bad::broadcast::{Flaw, Flawless, Server};
 use runner::cluster::tasks::Program;
 use workbench::Stage;
 use workbench::options::Options;
@@ -15,8 +16,6 @@ use workbench::simulation::{JudgedRun, judge_run};
 use world::checker::Verdict;
 use world::plan::scenario::ScenarioFile;
 use world::time::Time;
-
-use crate::known_bad::broadcast::{Flaw, Flawless, Server};
 
 /// A run of `H` in the scenario `text`.
 fn run<H: Handler>(text: &str) -> JudgedRun {

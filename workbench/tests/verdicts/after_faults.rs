@@ -5,18 +5,18 @@ use std::time::Duration;
 
 use clap::{Args, Command};
 use common::{Message, Output};
+use known_bad::broadcast::{DropsEveryTenthValue, Flawless, Server as Broadcast};
+use known_bad::logs::at_service::{Compares, Lists};
+use known_bad::protocol::{an_error_the_second_time, changes};
+use known_bad::steady_state::{Disrupts, KeepsEveryResult, Logged, LogsReads};
+use known_bad::transactions::at_service::InLinKv;
+use known_bad::transactions::one_node::{OneNode, Serial};
+use known_bad::unavailable::RejectsEverything;
 use runner::cluster::tasks::Program;
 use serde_json::{Value, json};
 use workbench::options::Options;
 use world::plan::scenario::{Scenario, ScenarioFile};
 
-use crate::known_bad::broadcast::{DropsEveryTenthValue, Flawless, Server as Broadcast};
-use crate::known_bad::logs::at_service::{Compares, Lists};
-use crate::known_bad::protocol::{an_error_the_second_time, changes};
-use crate::known_bad::steady_state::{Disrupts, KeepsEveryResult, Logged, LogsReads};
-use crate::known_bad::transactions::at_service::InLinKv;
-use crate::known_bad::transactions::one_node::{OneNode, Serial};
-use crate::known_bad::unavailable::RejectsEverything;
 use crate::requirements::invalid;
 use crate::results;
 

@@ -1,12 +1,12 @@
 //! Whether Maelstrom notices a node's missing values depends on which node is read last, and so on
 //! the seed.
 
+use known_bad::broadcast::{NeverDeliversToOneNode, Server};
 use runner::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::simulation::judge_run;
 use world::checker::Verdict::{Invalid, Valid};
 
-use crate::known_bad::broadcast::{NeverDeliversToOneNode, Server};
 use crate::table::{INCOMPLETE, LOST};
 
 /// One node has only its own values. A value is stable if the read that started last contains it,

@@ -2,23 +2,14 @@
 //! needn't compile the workbench's other tests and their dependencies.
 
 mod after_faults;
-#[path = "../../../book/stages/causal-broadcast/src/lib.rs"]
-#[expect(clippy::enum_variant_names, reason = "the protocol has named them")]
-mod causal;
 #[path = "../../../book/stages/causal-broadcast/workload.rs"]
 mod causal_workload;
-#[path = "../known_bad/mod.rs"]
-mod known_bad;
 mod last_read;
 mod requirements;
-#[path = "../../../book/stages/shard-routing/src/lib.rs"]
-mod shard_routing;
 #[path = "../../../book/stages/shard-routing/workload.rs"]
 mod shards_workload;
 mod storms;
 mod table;
-#[path = "../outages/wrong/mod.rs"]
-mod wrong;
 
 use runner::cluster::tasks::Program;
 use workbench::options::Options;

@@ -5,6 +5,36 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use common::{Message, Output};
+use known_bad::broadcast::{
+    DropsEveryTenthValue, Flawless, NeverDeliversToOneNode, NeverRetries, RetriesInTheHandler,
+    Server as Broadcast,
+};
+use known_bad::counters::{AtService, ForwardsOnce, Gossiper, Linearizable, ReadsThenWrites};
+use known_bad::echo::{ChangesThePayload, Server as Echo};
+use known_bad::hub::{Sends, Server as Hub, Waits, WaitsNowAndThen};
+use known_bad::ids::{Centralised, CounterWithoutTheName, NameAndCount, Server as Ids};
+use known_bad::logs::at_service::{Compares, Lists};
+use known_bad::logs::in_memory::{
+    ForgetsOtherKeys, InMemory, KeepsTheNewest, RejectsEveryFifth, SharesOffsets, SkipsWithinAPoll,
+};
+use known_bad::logs::leaders::{Leaders, ReportsTimeout, ShowsOnlyItsOwn};
+use known_bad::outages::{ids, values};
+use known_bad::protocol::{
+    a_value_of_its_own, an_error_now_and_then, an_error_the_second_time, changes,
+    rejects_reads_at_n1,
+};
+use known_bad::registers::{KeysInMemory, Proxy, RejectsWhatItWrote};
+use known_bad::steady_state::{Disrupts, KeepsEveryResult, Logged, LogsReads};
+use known_bad::transactions::at_service::{InLinKv, WastesTimestamps};
+use known_bad::transactions::led::Led;
+use known_bad::transactions::one_node::{
+    ForgetsEvenValues, Interleaves, Invents, KeepsWhatFailed, OneNode, Serial,
+};
+use known_bad::transactions::versions::{
+    CountsItsOwn, CountsWrites, KeepsTheLastToArrive, KeepsWhatItRejects, ReplicatesLate,
+    ShowsEachWrite, Versioned,
+};
+use known_bad::unavailable::RejectsEverything;
 use runner::cluster::tasks::Program;
 use serde_json::json;
 use workbench::Stage;
@@ -14,39 +44,7 @@ use world::checker::Verdict;
 use world::workload::Results;
 
 use crate::after_faults::answering;
-use crate::known_bad::broadcast::{
-    DropsEveryTenthValue, Flawless, NeverDeliversToOneNode, NeverRetries, RetriesInTheHandler,
-    Server as Broadcast,
-};
-use crate::known_bad::counters::{
-    AtService, ForwardsOnce, Gossiper, Linearizable, ReadsThenWrites,
-};
-use crate::known_bad::echo::{ChangesThePayload, Server as Echo};
-use crate::known_bad::hub::{Sends, Server as Hub, Waits, WaitsNowAndThen};
-use crate::known_bad::ids::{Centralised, CounterWithoutTheName, NameAndCount, Server as Ids};
-use crate::known_bad::logs::at_service::{Compares, Lists};
-use crate::known_bad::logs::in_memory::{
-    ForgetsOtherKeys, InMemory, KeepsTheNewest, RejectsEveryFifth, SharesOffsets, SkipsWithinAPoll,
-};
-use crate::known_bad::logs::leaders::{Leaders, ReportsTimeout, ShowsOnlyItsOwn};
-use crate::known_bad::protocol::{
-    a_value_of_its_own, an_error_now_and_then, an_error_the_second_time, changes,
-    rejects_reads_at_n1,
-};
-use crate::known_bad::registers::{KeysInMemory, Proxy, RejectsWhatItWrote};
-use crate::known_bad::steady_state::{Disrupts, KeepsEveryResult, Logged, LogsReads};
-use crate::known_bad::transactions::at_service::{InLinKv, WastesTimestamps};
-use crate::known_bad::transactions::led::Led;
-use crate::known_bad::transactions::one_node::{
-    ForgetsEvenValues, Interleaves, Invents, KeepsWhatFailed, OneNode, Serial,
-};
-use crate::known_bad::transactions::versions::{
-    CountsItsOwn, CountsWrites, KeepsTheLastToArrive, KeepsWhatItRejects, ReplicatesLate,
-    ShowsEachWrite, Versioned,
-};
-use crate::known_bad::unavailable::RejectsEverything;
-use crate::wrong::{ids, values};
-use crate::{causal, causal_workload, results, shard_routing, shards_workload};
+use crate::{causal_workload, results, shards_workload};
 
 /// How many seeds `make watch` sweeps.
 const SEEDS: u64 = 100;
@@ -120,8 +118,10 @@ fn all() -> Vec<Requirement> {
     add(challenge, "The overload ends", retries_all, "overloaded, lost, availability");
 
     let challenge = "causal-broadcast";
-    let hides_values = changes::<causal::Server>("read_ok", |body| body["messages"] = json!([]));
-    let rejects_some = changes::<causal::Server>("broadcast_ok", an_error_the_second_time);
+    let hides_values =
+        changes::<stage_causal_broadcast::Server>("read_ok", |body| body["messages"] = json!([]));
+    let rejects_some =
+        changes::<stage_causal_broadcast::Server>("broadcast_ok", an_error_the_second_time);
     add(challenge, "A read that returns b", Program::of::<Broadcast<Flawless>>(), "violation");
     add(challenge, "A node delivers its own client's value", hides_values, "violation");
     add(
@@ -252,8 +252,9 @@ fn all() -> Vec<Requirement> {
         "stalled-reconfiguration",
     );
 
-    let (challenge, routes) = ("shard-routing", Program::of::<shard_routing::Server>);
-    let forgets = changes::<shard_routing::Server>("get_ok", |body| body["values"] = json!([]));
+    let (challenge, routes) = ("shard-routing", Program::of::<stage_shard_routing::Server>);
+    let forgets =
+        changes::<stage_shard_routing::Server>("get_ok", |body| body["values"] = json!([]));
     let keeps_shards = answering(routes(), |_, request| {
         (request["type"] == "move").then(|| json!({"type": "move_ok"}))
     });

@@ -4,15 +4,14 @@ use std::thread;
 use std::time::Duration;
 
 use common::{Handler, Node, Result};
+use known_bad::broadcast::{Request, Response};
+use known_bad::logs::at_service::Cells;
+use known_bad::protocol::talks_to_itself;
 use runner::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::simulation::judge_run;
 use world::error::Error;
 use world::plan::scenario::ScenarioFile;
-
-use crate::known_bad::broadcast::{Request, Response};
-use crate::known_bad::logs::at_service::Cells;
-use crate::known_bad::protocol::talks_to_itself;
 
 /// Forwards every value it receives, new or not.
 struct Parrot {

@@ -3,6 +3,21 @@
 use std::fs;
 use std::io::Write;
 
+use known_bad::broadcast::{self, *};
+use known_bad::counters::{self, *};
+use known_bad::echo::{self, *};
+use known_bad::ids::{self, *};
+use known_bad::logs::at_service::{Cells, Compares, ListWriting, Lists, WritesBlindly};
+use known_bad::logs::in_memory::*;
+use known_bad::logs::leaders::*;
+use known_bad::protocol::*;
+use known_bad::registers::*;
+use known_bad::steady_state::{Careful, Disrupts, Logged, LogsReads, NeverCompacts};
+use known_bad::transactions::at_service::InLinKv;
+use known_bad::transactions::led::Led;
+use known_bad::transactions::one_node::*;
+use known_bad::transactions::replicas::*;
+use known_bad::transactions::versions::*;
 use runner::cluster::tasks::Program;
 use runner::console::Console;
 use workbench::command::conclude::{conclude, judge_again};
@@ -16,21 +31,6 @@ use world::checker::Finding;
 use world::checker::Verdict::{self, Invalid, Unknown, Valid};
 
 use self::Outcome::{Always, InMost, NoVerdict};
-use crate::known_bad::broadcast::{self, *};
-use crate::known_bad::counters::{self, *};
-use crate::known_bad::echo::{self, *};
-use crate::known_bad::ids::{self, *};
-use crate::known_bad::logs::at_service::{Cells, Compares, ListWriting, Lists, WritesBlindly};
-use crate::known_bad::logs::in_memory::*;
-use crate::known_bad::logs::leaders::*;
-use crate::known_bad::protocol::*;
-use crate::known_bad::registers::*;
-use crate::known_bad::steady_state::{Careful, Disrupts, Logged, LogsReads, NeverCompacts};
-use crate::known_bad::transactions::at_service::InLinKv;
-use crate::known_bad::transactions::led::Led;
-use crate::known_bad::transactions::one_node::*;
-use crate::known_bad::transactions::replicas::*;
-use crate::known_bad::transactions::versions::*;
 use crate::results;
 
 /// How many seeds the table's counts refer to.

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use known_bad::broadcast::{Flaw, Server};
+use known_bad::totals::KeyPerNode;
 use runner::cluster::tasks::Program;
 use serde_json::Value as Json;
 use world::time::Time;
 
 use super::journal::{Answer, Facts, Message, Operation};
 use super::{Explained, check, lines_but, scan};
-use crate::known_bad::broadcast::{Flaw, Server};
-use crate::known_bad::totals::KeyPerNode;
 
 /// The integers in a message, except message IDs.
 fn carried(body: &Json) -> Vec<u64> {

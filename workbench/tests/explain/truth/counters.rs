@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use known_bad::counters::{
+    AtService, Forgets, ForwardsOnce, ForwardsTwice, Gossiper, OneTooMany, ReadsThePast,
+    ReadsThenWrites,
+};
+use known_bad::totals::KeyPerNode;
 use runner::cluster::tasks::Program;
 use serde_json::Value as Json;
 use world::time::Time;
 
 use super::journal::{Answer, Facts, Message};
 use super::{Explained, check};
-use crate::known_bad::counters::{
-    AtService, Forgets, ForwardsOnce, ForwardsTwice, Gossiper, OneTooMany, ReadsThePast,
-    ReadsThenWrites,
-};
-use crate::known_bad::totals::KeyPerNode;
 
 /// An operation that a service executed for a node.
 struct Done {

@@ -1,11 +1,11 @@
 //! Checks the sentences about a `cas` that the network duplicated.
 
+use known_bad::counters::{AtService, ReadsThePresent};
+use known_bad::logs::at_service::{Compares, Lists};
 use runner::cluster::tasks::Program;
 
 use super::journal::{Facts, Message};
 use super::{check, scan};
-use crate::known_bad::counters::{AtService, ReadsThePresent};
-use crate::known_bad::logs::at_service::{Compares, Lists};
 
 const SENTENCE: &str = "the network duplicated {}'s cas of {} from {} to {}: {} applied one copy at {} and \
                         rejected the other, whose error 22 reached {} first, at {}";

@@ -1,15 +1,15 @@
 //! Checks the explanations of lost and incomplete values.
 
 use broadcast_3b::Server as Forwarder;
+use known_bad::broadcast::{LosesValuesOnRead, RetriesOnce, Server};
+use known_bad::packed::{Packed, decoded};
+use known_bad::protocol::{changes, strings_for_numbers};
 use runner::cluster::tasks::Program;
 use serde_json::Value as Json;
 
 use super::journal::{Answer, Facts, Message, Operation};
 use super::{Explained, check, lines_but, names, scan};
 use crate::explain::servers::{DeafGossiper, Forgets};
-use crate::known_bad::broadcast::{LosesValuesOnRead, RetriesOnce, Server};
-use crate::known_bad::packed::{Packed, decoded};
-use crate::known_bad::protocol::{changes, strings_for_numbers};
 
 /// Whether a message contains `value` outside its IDs, even in a string or in the test nodes'
 /// encoding. For nodes with random bugs, we know which fields hold values.

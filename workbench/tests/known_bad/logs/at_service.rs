@@ -8,7 +8,7 @@ use common::{ErrorCode, Handler, Node, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
-use crate::known_bad::logs::{Commits, Request, Response};
+use crate::logs::{Commits, Request, Response};
 
 const SERVICE: &str = "lin-kv";
 const TIMEOUT: Duration = Duration::from_secs(1);

@@ -6,7 +6,7 @@ use std::marker::PhantomData;
 use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
 use serde_json::{Value as Json, json};
 
-use crate::known_bad::logs::{Commits, Request, Response, list};
+use crate::logs::{Commits, Request, Response, list};
 
 /// `(offset, message)` pairs.
 pub type Log = Vec<(usize, Json)>;

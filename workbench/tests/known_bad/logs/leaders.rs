@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
 
-use crate::known_bad::logs::in_memory::{Faultless, Log, LogFlaw};
-use crate::known_bad::logs::{Commits, Request, Response, list};
+use crate::logs::in_memory::{Faultless, Log, LogFlaw};
+use crate::logs::{Commits, Request, Response, list};
 
 /// How a node forwards requests to a leader, and what it does after a timeout.
 pub trait Forwarding: Send + Sync + 'static {

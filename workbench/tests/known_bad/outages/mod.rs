@@ -1,5 +1,4 @@
 //! Servers that work until they are killed or paused. Both simulations and process tests use them.
-#![allow(dead_code, reason = "each test program uses a part")]
 
 pub mod ids;
 pub mod values;
