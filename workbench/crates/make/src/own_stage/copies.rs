@@ -105,10 +105,10 @@ fn rename_package(workspace: &Workspace, stage: &str, original: &str) -> Result<
         }
     }
     let path = root.join(copy.manifest());
-    let mut manifest = Manifest(read(&path)?);
+    let mut manifest = Manifest::read(&path)?;
     manifest.rename(&copy.package, name, &format!("Your own stage, copied from {original}."));
     if !manifest.has_challenge() {
         manifest.set_challenge(original, "");
     }
-    write(&path, &manifest.0)
+    write(&path, &manifest.to_string())
 }

@@ -1,129 +1,137 @@
-//! A new stage's `Cargo.toml`, copied from another stage. We edit it as text, to keep its comments and layout.
+//! A new stage's `Cargo.toml`, copied from another stage. Edits keep its comments and layout.
 
-use std::ops::Range;
+use std::path::Path;
+use std::{fmt, fs};
 
-use toml::Spanned;
-use toml::de::{DeTable, DeValue};
+use toml_edit::{Decor, DocumentMut, InlineTable, Item, Key, RawString, Table, value};
 
 use super::name::crate_name;
 use crate::build::simulation_of;
-use crate::toml_path::value_at;
+use crate::error::{MakeError, reject};
 use crate::workspace::{CHALLENGE_COMMENT, STAGE_TABLE, challenge_comment};
 
 const PREVIOUS_COMMENT: &str = "# The baseline for `make diff` and `make compare`.";
 
-pub(super) struct Manifest(pub String);
+pub(super) struct Manifest(DocumentMut);
 
 impl Manifest {
+    pub fn read(path: &Path) -> Result<Manifest, MakeError> {
+        let text = fs::read_to_string(path).map_err(MakeError::path("read", path))?;
+        let problem = match text.parse::<DocumentMut>().map(Manifest) {
+            Err(error) => format!("make it valid TOML.\n{}", error.to_string().trim_end()),
+            Ok(mut manifest) => match manifest.table(STAGE_TABLE) {
+                Some(_) => return Ok(manifest),
+                None => format!("make [{STAGE_TABLE}] a table"),
+            },
+        };
+        reject(&format!("{} cannot be copied: {problem}", path.display()))
+    }
+
     /// Renames the package, and the targets that are named after it.
     pub fn rename(&mut self, old: &str, new: &str, description: &str) {
-        self.set("package.name", new);
-        self.set("package.description", description);
-        self.set("lib.name", &crate_name(new));
-        for (kind, [old, new]) in
-            [("bin", [old, new].map(str::to_owned)), ("example", [old, new].map(simulation_of))]
-        {
-            let mut names = (0..).map(|index| format!("{kind}.{index}.name"));
-            let path = names.find(|path| self.string(path).is_none_or(|name| name == old));
-            self.set(&path.unwrap_or_default(), &new);
+        for (table, key, text) in [
+            ("package", "name", new),
+            ("package", "description", description),
+            ("lib", "name", &crate_name(new)),
+        ] {
+            if let Some(table) = self.0.get_mut(table) {
+                replace_string(table, key, text);
+            }
+        }
+        self.rename_target("bin", old, new);
+        self.rename_target("example", &simulation_of(old), &simulation_of(new));
+    }
+
+    fn rename_target(&mut self, kind: &str, old: &str, new: &str) {
+        let Some(targets) = self.0.get_mut(kind) else { return };
+        let has_old_name = |target: &Item| target.get("name").and_then(Item::as_str) == Some(old);
+        if let Some(index) = (0..).map_while(|index| targets.get(index)).position(has_old_name) {
+            replace_string(&mut targets[index], "name", new);
         }
     }
 
     /// Removes the `[[bench]]` targets, because their source files are not copied.
     pub fn remove_benches(&mut self) {
-        while let Some(header) = self.span("bench.0") {
-            if !self.0[header.clone()].starts_with("[[") {
-                return self.replace("bench", "[]");
-            }
-            let last_value = self.read("bench.0", |bench| {
-                bench.get_ref().as_table()?.values().map(|value| value.span().end).max()
-            });
-            let rest = self.0[last_value.unwrap_or(header.end)..].trim_start();
-            self.0 = format!("{}{rest}", &self.0[..header.start]);
-        }
+        self.0.remove("bench");
     }
 
     /// Adds tokio to the dependencies, because a server needs it as soon as it waits for anything.
     pub fn add_tokio(&mut self) {
-        let path = "dependencies.tokio";
-        let start = self.span("dependencies").map_or(0, |header| header.end);
-        let end = self.0[start..].find("\n\n").map_or(self.0.len(), |end| start + end + 1);
-        self.add(path, end, "tokio.workspace = true\n");
-        self.add(path, self.0.len(), "\n[dependencies.tokio]\nworkspace = true\n");
+        if let Some(dependencies) = self.table("dependencies").and_then(Item::as_table_like_mut) {
+            let mut tokio = InlineTable::from_iter([("workspace", true)]);
+            tokio.set_dotted(true);
+            dependencies.entry("tokio").or_insert(value(tokio));
+        }
     }
 
     /// Sets the `flags` key in the stage's metadata. For example, the arguments `echo` and `--rate 5` give
-    /// `flags = "$(echo) --rate 5"`. Returns false if the key can't be inserted.
-    pub fn set_challenge(&mut self, challenge: &str, more: &str) -> bool {
-        let path = format!("{STAGE_TABLE}.flags");
-        let flags = format!("$({challenge}) {more}").trim_end().to_owned();
-        let comment = challenge_comment(challenge);
-        // The old comment may name any challenge, because the reader may have rewritten the flags since.
-        let old = self.0.split_once(CHALLENGE_COMMENT).and_then(|(_, rest)| rest.split_once('.'));
-        if let Some((old, _)) = old {
-            self.0 = self.0.replacen(&challenge_comment(old), &comment, 1);
+    /// `flags = "$(echo) --rate 5"`.
+    pub fn set_challenge(&mut self, challenge: &str, more: &str) {
+        let comment =
+            format!("{} More flags may follow the bracket.", challenge_comment(challenge));
+        self.set_metadata("flags", format!("$({challenge}) {more}").trim_end(), &comment);
+        let stage = self.table(STAGE_TABLE).and_then(Item::as_table_mut);
+        let Some(mut key) = stage.and_then(|stage| stage.key_mut("flags")) else { return };
+        let decor = key.leaf_decor_mut();
+        let comments = decor.prefix().and_then(RawString::as_str).unwrap_or_default();
+        // An older comment may name any challenge, because the reader may have rewritten the flags since.
+        if let Some((before, rest)) = comments.split_once(CHALLENGE_COMMENT)
+            && let Some((_, after)) = rest.split_once('.')
+        {
+            decor.set_prefix(format!("{before}{}{after}", challenge_comment(challenge)));
         }
-        self.set(&path, &flags);
-        let lines = format!("\n{comment} More flags may follow the bracket.\nflags = \"{flags}\"");
-        if let Some(header) = self.span(STAGE_TABLE) {
-            self.add(&path, header.end, &lines);
-        }
-        let table = format!("\n[{STAGE_TABLE}]{lines}\n");
-        if let Some(second_table) = self.0.find("\n\n[") {
-            self.add(&path, second_table + 1, &table);
-        }
-        self.add(&path, self.0.len(), &table);
-        self.span(&path).is_some()
     }
 
     pub fn has_challenge(&self) -> bool {
-        self.span(&format!("{STAGE_TABLE}.flags")).is_some()
+        STAGE_TABLE.split('.').chain(["flags"]).try_fold(self.0.as_item(), Item::get).is_some()
     }
 
-    /// Sets `previous`, the stage to compare with. A missing key is added after `flags`, in the same TOML style.
+    /// Sets `previous`, the stage to compare with.
     pub fn set_previous(&mut self, stage: &str) {
-        let path = format!("{STAGE_TABLE}.previous");
-        self.set(&path, stage);
-        let Some(flags) = self.span(&format!("{STAGE_TABLE}.flags")) else { return };
-        let key = self.0[..flags.start].rsplit(['\n', '{', ',']).next().unwrap_or_default();
-        let pair = format!("{}\"{stage}\"", key.replace("flags", "previous"));
-        self.add(&path, flags.end, &format!("\n{PREVIOUS_COMMENT}\n{pair}"));
-        self.add(&path, flags.end, &format!(",{pair}"));
+        self.set_metadata("previous", stage, PREVIOUS_COMMENT);
     }
 
-    /// Adds the key `path` by inserting `text` at byte offset `at`. Does nothing if the key already exists, or if the
-    /// insertion wouldn't create it. Callers can therefore try each of TOML's table syntaxes in turn.
-    fn add(&mut self, path: &str, at: usize, text: &str) {
-        if self.span(path).is_none() {
-            let changed = Manifest([&self.0[..at], text, &self.0[at..]].concat());
-            if changed.span(path).is_some() {
-                *self = changed;
+    /// Sets a key in the stage's metadata. A new key gets the comment, except in an inline table.
+    fn set_metadata(&mut self, key: &str, text: &str, comment: &str) {
+        match self.table(STAGE_TABLE) {
+            Some(stage) if stage.get(key).is_some_and(Item::is_str) => {
+                replace_string(stage, key, text)
             }
+            Some(Item::Table(stage)) => {
+                let key = Key::new(key).with_leaf_decor(Decor::new(format!("{comment}\n"), " "));
+                stage.insert_formatted(&key, value(text));
+                stage.sort_values();
+            }
+            Some(inline) => inline[key] = value(text),
+            None => {}
         }
     }
 
-    /// Changes the string at `path`, if there is one.
-    fn set(&mut self, path: &str, string: &str) {
-        if self.string(path).is_some() {
-            self.replace(path, &format!("\"{string}\""));
-        }
+    /// The table at a dotted path, which is created if it is missing. Returns `None` if the path has another kind of value.
+    fn table(&mut self, path: &str) -> Option<&mut Item> {
+        path.split('.').try_fold(self.0.as_item_mut(), |parent, key| {
+            let mut table = Table::new();
+            table.set_implicit(true);
+            let empty =
+                if parent.is_table() { Item::Table(table) } else { value(InlineTable::new()) };
+            let item = parent.as_table_like_mut()?.entry(key).or_insert(empty);
+            item.is_table_like().then_some(item)
+        })
     }
+}
 
-    fn replace(&mut self, path: &str, value: &str) {
-        if let Some(span) = self.span(path) {
-            self.0.replace_range(span, value);
-        }
+impl fmt::Display for Manifest {
+    fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        self.0.fmt(formatter)
     }
+}
 
-    fn string(&self, path: &str) -> Option<String> {
-        self.read(path, |value| value.get_ref().as_str().map(str::to_owned))
-    }
-
-    fn span(&self, path: &str) -> Option<Range<usize>> {
-        self.read(path, |value| Some(value.span()))
-    }
-
-    fn read<T>(&self, path: &str, take: fn(&Spanned<DeValue>) -> Option<T>) -> Option<T> {
-        take(value_at(DeTable::parse(&self.0).ok()?.get_ref(), path)?)
+/// Replaces the string at `key`, if there is one, and keeps the comment after it.
+fn replace_string(table: &mut Item, key: &str, text: &str) {
+    let old = table.as_table_like_mut().and_then(|table| table.get_mut(key)?.as_value_mut());
+    if let Some(old) = old.filter(|old| old.is_str()) {
+        let decor = old.decor().clone();
+        *old = text.into();
+        *old.decor_mut() = decor;
     }
 }

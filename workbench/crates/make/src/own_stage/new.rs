@@ -163,8 +163,7 @@ impl NewStage<'_> {
         original: &StageCrate,
         solution: Option<&Solution>,
     ) -> Result<String, MakeError> {
-        let path = root.join(original.manifest());
-        let mut manifest = Manifest(read(&path)?.replace("\r\n", "\n"));
+        let mut manifest = Manifest::read(&root.join(original.manifest()))?;
         let origin = self.from.map(|from| format!(", copied from {from}")).unwrap_or_default();
         manifest.rename(&original.package, self.name, &format!("Your own stage{origin}."));
         manifest.remove_benches();
@@ -175,16 +174,11 @@ impl NewStage<'_> {
                 == solution.challenge
         });
         let flags = faced.map_or("", |solution| &solution.flags);
-        if !manifest.set_challenge(self.challenge, flags) {
-            return reject(&format!(
-                "{} cannot be copied: make it valid TOML, with `flags` in [package.metadata.stage]",
-                path.display()
-            ));
-        }
+        manifest.set_challenge(self.challenge, flags);
         if let Some(previous) = solution.map(|solution| &*solution.previous).or(self.from) {
             manifest.set_previous(previous);
         }
-        Ok(manifest.0)
+        Ok(manifest.to_string())
     }
 }
 
