@@ -32,6 +32,19 @@ class Facts:
         self._print(printer, item)
         return [other for other in printer.unnamed if other != item]
 
+    def members(self, item: Item) -> list[Item]:
+        """The public fields, variants and associated items of `item`, except in trait impls."""
+        match item.inner if item.data else None:
+            case {"variants": ids} | {"items": ids} | {"kind": {"tuple": ids}}:
+                members = self._crates.children(item, ids)
+            case {"kind": {"plain": {"fields": ids}} | {"struct": {"fields": ids}}}:
+                members = self._crates.children(item, ids)
+            case _:
+                members = []
+        for impl in self._impls[item]:
+            members += [] if impl.inner["trait"] else self.members(impl)
+        return members
+
     def _print(self, printer: Printer, item: Item) -> list[str]:
         if not item.data:
             return [f"is: {printer.name(item)}"]
@@ -136,11 +149,11 @@ class Facts:
 
     def _header(self, impl: Item) -> Iterator[Item]:
         """Our types and traits in `impl Trait for Type`, starting with those in `Type`."""
-        items = _mentioned(self._crates, impl, [impl.inner["for"], impl.inner["trait"]])
+        items = mentioned(self._crates, impl, [impl.inner["for"], impl.inner["trait"]])
         return (item for item in items if item.kind != "type_alias")
 
 
-def _mentioned(crates: Crates, within: Item, json: Json) -> Iterator[Item]:
+def mentioned(crates: Crates, within: Item, json: Json) -> Iterator[Item]:
     """The types and traits of `crates` that a part of the JSON of `within` refers to."""
     if isinstance(json, dict):
         if "path" in json and (item := crates.item(within.crate, json["id"])).data:
@@ -148,7 +161,7 @@ def _mentioned(crates: Crates, within: Item, json: Json) -> Iterator[Item]:
         json = list(json.values())
     if isinstance(json, list):
         for part in json:
-            yield from _mentioned(crates, within, part)
+            yield from mentioned(crates, within, part)
 
 
 def _member(printer: Printer, item: Item, label: str = "") -> Iterator[str]:

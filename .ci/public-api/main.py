@@ -6,9 +6,11 @@ from pathlib import Path
 
 import record
 from compare import breaks, new_closed_types
+from internals import exposed_internals
 from rustdoc import ToolError, document
 
-PACKAGES = ["common", "workbench", "workbench-make", "workbench-runner", "workbench-world"]
+OUTER_CRATES = ["common", "workbench"]
+PACKAGES = [*OUTER_CRATES, "workbench-make", "workbench-runner", "workbench-world"]
 RECORD = Path(__file__).resolve().parent / "released"
 WORKSPACE = RECORD.parents[2]
 
@@ -20,16 +22,27 @@ def run(should_record: bool) -> int:
     target = Path(os.environ.get("CARGO_TARGET_DIR") or WORKSPACE / "target").resolve()
     crates = document(WORKSPACE, PACKAGES, target)
 
-    if found := list(breaks(released, crates)):
-        print("These changes break programs that use the released API:\n", file=sys.stderr)
-        print(*(f"  {change}" for change in found), sep="\n", file=sys.stderr)
-        print('\n"Compatibility" in CONTRIBUTING.md says how to avoid that.', file=sys.stderr)
-        return 1
-    if released and (closed := list(new_closed_types(released, crates))):
-        print("These new public types could never gain a variant or a field:\n", file=sys.stderr)
-        print(*(f"  {path}" for path in closed), sep="\n", file=sys.stderr)
-        print("\nMark them #[non_exhaustive], or make them private.", file=sys.stderr)
-        return 1
+    checks = [
+        (
+            breaks(released, crates),
+            "These changes break programs that use the released API:",
+            '"Compatibility" in workbench/docs/releasing.md says how to avoid that.',
+        ),
+        (
+            exposed_internals(released, crates, OUTER_CRATES),
+            "The documented API doesn't reach these new items, but a release would freeze them:",
+            "Mark them #[doc(hidden)], or make them private.",
+        ),
+        (
+            new_closed_types(released, crates),
+            "These new public types could never gain a variant or a field:",
+            "Mark them #[non_exhaustive], or make them private.",
+        ),
+    ]
+    for findings, problem, advice in checks:
+        if released and (lines := "".join(f"  {finding}\n" for finding in findings)):
+            print(f"{problem}\n\n{lines}\n{advice}", file=sys.stderr)
+            return 1
     if should_record:
         released = record.describe(crates, released)
         record.write(released, RECORD)

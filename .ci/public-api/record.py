@@ -66,24 +66,33 @@ def describe(crates: Crates, released: list[Entry]) -> list[Entry]:
         if key in documented or key in earlier:
             paths[item].append(key[1])
     entries = {item: Entry(item.kind, _best_first(item, its), []) for item, its in paths.items()}
-    # What a hidden item has released, by the subjects of its facts.
-    subjects = {
-        item: {subject(fact) for fact in earlier[entry.namespace, entry.paths[0]].facts}
+    hidden = {
+        item
         for item, entry in entries.items()
         if not any((entry.namespace, path) in documented for path in entry.paths)
     }
-    _add_unnameable_types(crates, entries, hidden=subjects, released=earlier)
+    _add_unnameable_types(crates, entries, hidden, released=earlier)
     facts = Facts(crates, _names(entries))
     for item, entry in entries.items():
-        entry.facts = facts.of(item)
-        if item in subjects:
-            entry.facts = [fact for fact in entry.facts if subject(fact) in subjects[item]]
+        before = (earlier.get((entry.namespace, path)) for path in entry.paths)
+        recorded = {subject(fact) for old in before if old for fact in old.facts}
+        hidden_members = {member.name for member in facts.members(item) if member.is_hidden}
+        for fact in facts.of(item):
+            is_hidden = item in hidden or member_name(fact) in hidden_members
+            if not is_hidden or subject(fact) in recorded:
+                entry.facts.append(fact)
     return sorted(entries.values(), key=lambda entry: (entry.paths[0], entry.kind))
 
 
 def subject(fact: str) -> str:
     """What a fact is about: `fn new`, `field x`, `exhaustive`."""
     return fact if fact.startswith("impl ") else re.split(r"[:(<]", fact)[0]
+
+
+def member_name(fact: str) -> str | None:
+    """The name of the field, variant or associated item that a fact is about."""
+    match = re.match(r"(?:const fn|const|field|fn|type|variant) (\w+)", fact)
+    return match[1] if match else None
 
 
 def _names(entries: dict[Item, Entry]) -> dict[Item, str]:

@@ -8,6 +8,7 @@ from typing import ClassVar
 
 import record
 from compare import breaks, new_closed_types
+from internals import exposed_internals
 from rustdoc import Crates, ToolError, document
 
 FIXTURE = Path(__file__).parent / "fixture"
@@ -70,6 +71,16 @@ class ApiTest(unittest.TestCase):
         crates = build(self.workspace, ("pub struct Meters", types))
         closed = new_closed_types(record.read(self.workspace), crates)
         self.assertEqual(list(closed), ["shapes::Side", "shapes::Size"])
+
+    def test_a_new_inner_item_must_be_hidden_unless_the_outer_crate_reaches_it(self) -> None:
+        items = """pub fn stray() {} #[doc(hidden)] pub fn hidden() {} pub struct Norm;
+            impl Meters { pub fn feet() {} #[doc(hidden)] pub fn yards() {} } pub struct Meters"""
+        method = "impl Point { pub fn norm() -> Option<crate::Norm> { None }"
+        crates = build(self.workspace, ("pub struct Meters", items), ("impl Point {", method))
+        released = record.read(self.workspace)
+        exposed = exposed_internals(released, crates, outer=["drawing"])
+        self.assertEqual(list(exposed), ["shapes::Meters::feet", "shapes::stray"])
+        self.assertNotIn("yards", str(record.describe(crates, released)))
 
     def test_other_spellings_of_a_signature_pass(self) -> None:
         edits = [
