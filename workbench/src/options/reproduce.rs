@@ -86,11 +86,14 @@ impl Options {
 
     /// The command that starts the workbench, which may not be on the PATH.
     fn workbench(&self) -> String {
-        if self.is_of_make() {
-            return "cargo run --package workbench --".to_owned();
+        match env::args_os().next().filter(|path| Path::new(path).ends_with("workbench")) {
+            Some(path) => quoted(path.display()),
+            // With this feature, cargo reuses the libraries of the running simulation.
+            None if self.is_of_make() => {
+                "cargo run --package workbench --features allocator --".to_owned()
+            }
+            None => "workbench".to_owned(),
         }
-        let typed = env::args_os().next().filter(|path| Path::new(path).ends_with("workbench"));
-        typed.map_or("workbench".to_owned(), |path| quoted(path.display()))
     }
 
     /// Whether this project's Makefile started the run. If it didn't, a suggested make command might not work.
@@ -160,7 +163,7 @@ mod tests {
             (
                 "my runs",
                 Some("make run MODULE=echo"),
-                "cargo run --package workbench -- prune --store 'my runs'",
+                "cargo run --package workbench --features allocator -- prune --store 'my runs'",
             ),
             ("store", None, "workbench prune --store store"),
         ] {

@@ -13,6 +13,7 @@ mod moved_stages;
 mod own_stages;
 mod pgo;
 mod recipes;
+mod shared_builds;
 mod solutions;
 mod test_runner;
 mod update;
