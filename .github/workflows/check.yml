@@ -1,6 +1,6 @@
 # Checks every change on Linux and macOS, lets the real Maelstrom judge the stages, and publishes
-# the book from main. Unless the repository variable FULL_CI is `true`, a change gets only the quick
-# tests: see workbench/docs/releasing.md.
+# the book from main. Unless the repository variable FULL_CI is `true`, a push gets only the quick
+# tests, and a pull request the first tier of .ci/run: see workbench/docs/releasing.md.
 name: check
 
 on:
@@ -23,7 +23,7 @@ concurrency:
 
 jobs:
   quick:
-    if: vars.FULL_CI != 'true' && github.event_name != 'workflow_dispatch'
+    if: vars.FULL_CI != 'true' && github.event_name == 'push'
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
@@ -31,24 +31,34 @@ jobs:
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: make test
 
-  everything:
-    if: vars.FULL_CI == 'true' || github.event_name == 'workflow_dispatch'
+  # A pull request from a fork can't see the repository's variables.
+  first-tier:
+    if: vars.FULL_CI != 'true' && github.event_name == 'pull_request'
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component rustfmt --component clippy
       - run: bash .ci/run
 
+  everything:
+    if: vars.FULL_CI == 'true' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component rustfmt --component clippy
+      - run: bash .ci/run full
+
   # Publishing the book does not wait for this job.
   macos:
     if: vars.FULL_CI == 'true' || github.event_name == 'workflow_dispatch'
     runs-on: macos-latest
-    timeout-minutes: 90
+    timeout-minutes: 150
     steps:
       - uses: actions/checkout@v6
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component rustfmt --component clippy
-      - run: bash .ci/run
+      - run: bash .ci/run full
 
   # The Rust version that Cargo.toml declares.
   oldest-rust:

@@ -15,6 +15,15 @@ env:
   RUSTUP_TOOLCHAIN: 1.95.0
 
 jobs:
+  full-tier:
+    if: github.ref_type == 'tag' && (vars.FULL_CI == 'true' || github.event_name == 'workflow_dispatch')
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component rustfmt --component clippy
+      - run: bash .ci/run full
+
   build:
     if: vars.FULL_CI == 'true' || github.event_name == 'workflow_dispatch'
     strategy:
@@ -46,9 +55,9 @@ jobs:
 
   # GitHub retires its runners over time. If one build fails, the other archives are still attached.
   attach:
-    needs: build
+    needs: [full-tier, build]
     if: >-
-      !cancelled() && github.ref_type == 'tag' &&
+      !cancelled() && needs.full-tier.result == 'success' &&
       (vars.FULL_CI == 'true' || github.event_name == 'workflow_dispatch')
     runs-on: ubuntu-24.04
     permissions:

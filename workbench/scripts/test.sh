@@ -1,6 +1,6 @@
 # Runs the tests for the Makefile, from the repository's root. If a test fails, the remaining tests still run.
 #
-#     sh workbench/scripts/test.sh quick [STAGE] | changed [COMMIT] | all | rest | browser | without-interception
+#     sh workbench/scripts/test.sh quick [STAGE] | changed [COMMIT] | all | rest | browser | first-pages | without-interception
 #
 # Lists of packages and flags are split into words on purpose. So is CARGO, as in CARGO="cargo +nightly".
 # shellcheck disable=SC2046,SC2086
@@ -126,8 +126,9 @@ affected_packages() {
         case $package:$file in
         :.ci/* | :.github/* | :.devcontainer/* | :.vscode/* | :CONTRIBUTING.md) ;;
         :book/src/* | :README.md) echo book-builder book-puzzles book-runs verdict-tests ;;
-        :* | *:workbench/fuzz/*) echo "$all_packages" ;;
-        workbench:workbench/tests/*) echo workbench verdict-tests ;;
+        # Other packages link to a stage's workload, or include it by path, because it is not part of the stage's library.
+        :* | *:workbench/fuzz/* | *:*/workload.rs) echo "$all_packages" ;;
+        known-bad:*) changed="$changed --invert $package" ;;
         *:*/tests/* | workbench:*.md) echo "$package" ;;
         book-runs:*) echo book-runs book-puzzles ;;
         *) changed="$changed --invert $package" ;;
@@ -152,14 +153,21 @@ test_changes() {
     echo "Tested for the changes since $base:$selected"
 }
 
+build_simulation() { (CARGO="${CARGO:-cargo} $many_servers" && export CARGO && make_program --build-simulation "$1"); }
+
+# Tests a report and the book's first page in a browser.
+test_first_pages() {
+    for stage in $top_level_stages; do build_simulation "$stage"; done
+    cargo_test browser-tests $unoptimised --test browser -- report::the_verdict start_here::
+}
+
 test_in_browser() {
     # Only some shells expand the ~ in CHROMIUM=~/chromium.
     case ${CHROMIUM:-} in \~/*) CHROMIUM=$HOME/${CHROMIUM#??} ;; esac
     cargo build $many_servers --package workbench --package book-puzzles --bins --features allocator
     # The browser tests run the simulations of the stages that they mention.
     for stage in $tutorial_stages; do
-        ! grep -rqsF -e "$stage" workbench/crates/browser-tests/tests ||
-            (CARGO="${CARGO:-cargo} $many_servers" && export CARGO && make_program --build-simulation "$stage")
+        ! grep -rqsF -e "$stage" workbench/crates/browser-tests/tests || build_simulation "$stage"
     done
     cargo_test browser-tests $unoptimised
 }
@@ -189,6 +197,7 @@ rest:)
     test_packages "$all_packages" "common verdict-tests"
     ;;
 browser:) test_in_browser ;;
+first-pages:) test_first_pages ;;
 without-interception:) test_without_interception ;;
 *) echo "error: there are no tests called \`$1\`" >&2 && exit 2 ;;
 esac

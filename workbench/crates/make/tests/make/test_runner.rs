@@ -110,6 +110,7 @@ fn make_test_changed_tests_the_changed_packages_and_those_that_depend_on_them() 
         ("echo >>workbench/src/lib.rs", "echo second-stage workbench"),
         ("echo >>common/src/lib.rs", everything),
         ("mkdir book/src && touch book/src/page.md", "book-runs"),
+        ("touch echo/workload.rs", everything),
         ("touch unknown.toml", everything),
     ] {
         let branch = "git reset -q --hard && git clean -q -d -f && git checkout -q -B work main";

@@ -5,7 +5,7 @@ use std::fs;
 use crate::folder::repository;
 
 #[test]
-fn only_the_quick_tests_run_without_being_requested() {
+fn only_the_quick_tests_and_the_first_tier_run_without_being_requested() {
     let mut unrequested = vec![];
     for entry in repository().join(".github/workflows").read_dir().unwrap() {
         let workflow = fs::read_to_string(entry.unwrap().path()).unwrap();
@@ -20,5 +20,5 @@ fn only_the_quick_tests_run_without_being_requested() {
             }
         }
     }
-    assert_eq!(unrequested, ["quick:"]);
+    assert_eq!(unrequested, ["quick:", "first-tier:"]);
 }
