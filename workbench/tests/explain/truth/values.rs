@@ -124,6 +124,21 @@ fn is_true(facts: &Facts, explained: &Explained, line: &str) -> Option<bool> {
             .min()?;
         return Some(add.started.to_string() == added && first.to_string() == crossed);
     }
+    if let Some([src, count, dest, gaps, silence]) =
+        scan("{}'s last {} attempts to reach {} were {} apart, and the read came {} later", line)
+    {
+        let read = last_read(dest)?.started;
+        let attempts = copies(dest).into_iter().filter(|copy| copy.src == src && copy.sent < read);
+        let mut times: Vec<_> = attempts.map(|copy| copy.sent).chain([read]).collect();
+        times.sort();
+        times.dedup();
+        let shown = &times[times.len().checked_sub(count.parse::<usize>().ok()? + 1)?..];
+        let actual: Vec<_> = shown
+            .windows(2)
+            .map(|pair| (world::time::Time::ZERO + pair[1].since(pair[0])).to_string())
+            .collect();
+        return Some(actual.join(", ") == format!("{}, {silence}", gaps.replace(" and ", ", ")));
+    }
     if let Some([nodes]) = scan("it was never sent to {}", line) {
         return Some(names(nodes).iter().all(|node| copies(node).is_empty()));
     }
@@ -182,7 +197,10 @@ fn describes_copy(
     read: Option<&str>,
 ) -> bool {
     let is_again = copies.iter().any(|other| other.src == copy.src && other.id > copy.id);
-    let (words, gave_up) = match words.strip_suffix("; never sent again") {
+    let (words, gave_up) = match words
+        .strip_suffix("; never sent again")
+        .or(words.strip_suffix("; its last attempt in this run"))
+    {
         Some(words) => (words, true),
         None => (words, false),
     };

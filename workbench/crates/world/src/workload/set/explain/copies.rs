@@ -7,6 +7,7 @@ use std::ops::RangeInclusive;
 use fixedbitset::FixedBitSet;
 use serde::{Deserialize, Serialize};
 
+use super::attempts::Attempts;
 use super::backlog::{Backlogs, Delivery};
 use super::content::{FieldId, FieldIds, MessageContent};
 use crate::compact::{CollectCompact, IndexMap};
@@ -92,6 +93,7 @@ pub struct SentValues<'a> {
     /// When each node was last sent a string that looks encoded.
     opaque: IndexMap<usize, Time>,
     backlogs: Backlogs,
+    attempts: BTreeMap<Miss, Attempts>,
     /// The values that were never forwarded by the node that held them. See [`Self::read`].
     pub unsent: BTreeMap<usize, Holder>,
 }
@@ -122,6 +124,7 @@ impl SentValues<'_> {
             named,
             opaque,
             backlogs: Backlogs::new(reads),
+            attempts: BTreeMap::new(),
             unsent: watched,
         };
         read_messages(nodes, journal, &mut |message| match message.dest {
@@ -161,6 +164,15 @@ impl SentValues<'_> {
             }
             let miss = Miss { value, node };
             if let Some(read) = self.misses.get(&miss) {
+                if let Endpoint::Node(sender) = message.src
+                    && message.sent < *read
+                {
+                    self.attempts.entry(miss).or_default().add(
+                        sender,
+                        fields.clone(),
+                        message.sent,
+                    );
+                }
                 let copies = self.copies.entry((miss, fields.collect_compact())).or_default();
                 copies.note(SentCopy::new(message, self.nodes, false), *read);
             }
@@ -196,6 +208,12 @@ impl SentValues<'_> {
             0 => (unsure, is_opaque),
             _ => (sure, is_opaque || unsure.sent > 0),
         }
+    }
+
+    /// A sentence about the gaps between the last attempts, if the value was retried.
+    pub(super) fn describe_attempts(&self, miss: Miss) -> Option<String> {
+        let (receiver, read) = (&self.nodes[miss.node], *self.misses.get(&miss)?);
+        self.attempts.get(&miss)?.describe(self.nodes, receiver, read, &self.others)
     }
 
     /// A sentence about a backlog, if old values were still arriving at `node` just before its last read.

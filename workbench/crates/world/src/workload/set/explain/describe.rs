@@ -226,13 +226,18 @@ impl MissingOn {
         }
     }
 
-    /// Returns `; never sent again` if this copy is known to be the sender's last attempt. Otherwise returns `""`.
+    /// A remark if this copy is known to be the sender's last attempt. A sender that has retried may only be waiting.
     fn again(&self, index: usize) -> &'static str {
         let copy = &self.copies[index];
-        let mut since = self.copies[index..].iter();
+        let is_retry = |other: &SentCopy| other.from == copy.from && other.id != copy.id;
         let known = (self.sent == self.copies.len() || index >= ENDS) && !self.opaque;
-        let again = since.any(|other| other.from == copy.from && other.id != copy.id);
-        if known && !again { "; never sent again" } else { "" }
+        if !known || self.copies[index..].iter().any(is_retry) {
+            ""
+        } else if self.sent > self.copies.len() || self.copies.iter().any(is_retry) {
+            "; its last attempt in this run"
+        } else {
+            "; never sent again"
+        }
     }
 
     fn partition(&self, from: &str, number: usize, partitions: &[PartitionRecord]) -> String {

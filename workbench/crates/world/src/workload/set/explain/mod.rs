@@ -1,5 +1,6 @@
 //! Explains missing values: which nodes are missing them, and whether those nodes ever had them.
 
+mod attempts;
 mod backlog;
 mod content;
 pub mod copies;
@@ -297,10 +298,13 @@ impl<'a> ValueReads<'a> {
         };
         let annotate = |missing: MissingValue| {
             let mut waiting = missing.lacking.iter().filter(may_be_waiting);
+            let attempts = waiting
+                .clone()
+                .find_map(|lacking| sent.describe_attempts(miss(missing.value, lacking)?.0));
             let backlog = waiting.find_map(|lacking| sent.describe_backlog(&lacking.node));
             // A kill erases a backlog, so waiting longer may not help.
             let backlog = backlog.filter(|_| missing.killed.is_none());
-            Annotated::new(missing, backlog)
+            Annotated::new(missing, attempts.into_iter().chain(backlog))
         };
         Ok(missing.into_iter().map(annotate).collect())
     }
