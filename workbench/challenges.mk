@@ -3,55 +3,56 @@
 # A stage runs the challenge with the same name, unless you choose another: CHALLENGE=broadcast-3d.
 # A line NAME_targets adds flags that are not passed to the real Maelstrom, which either doesn't have
 # them or checks less than the book requires. Every challenge requires the nodes to serve clients at the end: either no
-# request may fail, or it has --liveness or --must-serve.
+# request may fail, or it has --liveness or --must-serve. With --races, a challenge declares the special runs of its
+# sweeps: see docs/sweeps.md.
 #
 # A stage that you create defines its challenge in its Cargo.toml instead: `flags = "$(broadcast-3c)"`
 # uses that challenge's flags. To change the challenge, name a different one, or add flags:
 # `flags = "$(echo) --rate 10"`.
 
 echo         = -w echo --node-count 1 --time-limit 10
-echo_targets = --must-serve every-node
+echo_targets = --must-serve every-node --races unusual-values
 unique-ids   = -w unique-ids --time-limit 30 --rate 1000 --node-count 3 --availability total --nemesis partition
 broadcast-3a = -w broadcast --node-count 1 --time-limit 20 --rate 10
 broadcast-3a_targets = --strict --must-serve every-node
 broadcast-3b = -w broadcast --node-count 5 --time-limit 20 --rate 10
 broadcast-3b_targets = --strict --must-serve every-node
 broadcast-3c = -w broadcast --node-count 5 --time-limit 20 --rate 10 --nemesis partition
-broadcast-3c_targets = --strict --availability total
+broadcast-3c_targets = --strict --availability total --races quiet-partition,stretched-partition,one-writer
 broadcast-3d = -w broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100
-broadcast-3d_targets = --strict --availability total --max-msgs-per-op 30 --max-median-latency 400 --max-latency 600
+broadcast-3d_targets = --strict --availability total --max-msgs-per-op 30 --max-median-latency 400 --max-latency 600 --races quiet-partition,stretched-partition,one-writer,random-partitions
 broadcast-3e = -w broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100
-broadcast-3e_targets = --strict --availability total --max-msgs-per-op 20 --max-median-latency 1000 --max-latency 2000
+broadcast-3e_targets = --strict --availability total --max-msgs-per-op 20 --max-median-latency 1000 --max-latency 2000 --races quiet-partition,stretched-partition,one-writer,random-partitions
 # Without faults, 3c uses half of this capacity. The partitions are long enough that their backlog defeats a timeout of
 # 3 s. The recovery is long enough to send every value to an isolated node.
 broadcast-overload = -w broadcast --node-count 5 --time-limit 30 --rate 10 --nemesis partition --nemesis-interval 10
-broadcast-overload_targets = --capacity 80 --recovery-time 30 --strict --availability total
+broadcast-overload_targets = --capacity 80 --recovery-time 30 --strict --availability total --races quiet-partition,stretched-partition,one-writer
 counter      = -w g-counter --node-count 3 --rate 100 --time-limit 20 --nemesis partition
-counter_targets = --availability total
+counter_targets = --availability total --races quiet-partition,stretched-partition,one-writer
 kafka-5a     = -w kafka --node-count 1 --concurrency 2n --time-limit 20 --rate 1000
-kafka-5a_targets = --committed-offsets --max-failures 0
+kafka-5a_targets = --committed-offsets --max-failures 0 --races lagging-consumers
 kafka-5b     = -w kafka --node-count 2 --concurrency 2n --time-limit 20 --rate 1000
-kafka-5b_targets = --strict --committed-offsets --max-failures 0
+kafka-5b_targets = --strict --committed-offsets --max-failures 0 --races lagging-consumers
 kafka-5c     = -w kafka --node-count 2 --concurrency 2n --time-limit 20 --rate 1000
 # Between servers, a leader for each key takes 1.4 messages per operation, a list that is written by compare-and-set
 # 7.4.
-kafka-5c_targets = --strict --committed-offsets --max-failures 0 --max-msgs-per-op 5
+kafka-5c_targets = --strict --committed-offsets --max-failures 0 --max-msgs-per-op 5 --races lagging-consumers
 txn-6a       = -w txn-rw-register --time-limit 20 --rate 1000 --concurrency 2n --node-count 1 --consistency-models read-uncommitted --availability total
-txn-6a_targets = --strict --max-staleness 0 --final-reads
+txn-6a_targets = --strict --max-staleness 0 --final-reads --races unusual-values
 # The final reads see who wrote a key last. With few writes to each key, there are more keys, and more of them have
 # their last writes in a partition.
 txn-6b       = -w txn-rw-register --time-limit 20 --rate 1000 --concurrency 2n --node-count 2 --consistency-models read-uncommitted --availability total --nemesis partition
-txn-6b_targets = --strict --max-staleness 2000 --final-reads --max-writes-per-key 4
+txn-6b_targets = --strict --max-staleness 2000 --final-reads --max-writes-per-key 4 --races quiet-partition,stretched-partition,one-writer,unusual-values
 txn-6c       = -w txn-rw-register --time-limit 20 --rate 1000 --concurrency 2n --node-count 2 --consistency-models read-committed --availability total --nemesis partition
-txn-6c_targets = --strict --max-staleness 2000 --final-reads --max-writes-per-key 4
+txn-6c_targets = --strict --max-staleness 2000 --final-reads --max-writes-per-key 4 --races quiet-partition,stretched-partition,one-writer,unusual-values
 # This stage defines its own workload, in workload.rs, so Maelstrom can't run it.
 causal-broadcast = -w causal-broadcast --node-count 5 --time-limit 10 --rate 10 --latency 50 --latency-dist exponential --nemesis partition --nemesis-interval 2
-causal-broadcast_targets = --availability total
+causal-broadcast_targets = --availability total --races quiet-partition,stretched-partition,one-writer
 # Nodes that crash. A client of a dead node waits for 5 s, so it takes many to keep the others busy.
 ids-restart  = -w unique-ids --node-count 3 --concurrency 100n --time-limit 20 --rate 100 --nemesis partition,kill,pause --nemesis-interval 0.5
 ids-restart_targets = --availability total --excuse-outages --must-serve every-node
 broadcast-restart = -w broadcast --node-count 5 --concurrency 6n --time-limit 20 --rate 10 --nemesis partition,kill,pause --nemesis-interval 1
-broadcast-restart_targets = --strict --availability total --excuse-outages --must-serve every-node --races long-fault,sudden-kill
+broadcast-restart_targets = --strict --availability total --excuse-outages --must-serve every-node --races long-fault,sudden-kill,quiet-partition,stretched-partition,one-writer
 # Primary-backup. In the first two challenges, the only fault is the liveness check, which cuts off one node. The first
 # has no latency, because asynchronous replication loses whatever is in flight. Its extra microsecond moves the cut to
 # the simulator's next tick, so that a request in the last millisecond is replicated too.

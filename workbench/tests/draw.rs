@@ -54,8 +54,8 @@ fn seeds_randomise_all_settings_except_those_after_the_flag() {
 fn nothing_is_randomised_without_the_flag_or_with_a_target() {
     for (challenge, more) in [
         ("broadcast-3c", ""),
-        ("broadcast-3d", "--draw"),
-        ("broadcast-3e", "--draw"),
+        ("broadcast-3d", "--reset-races --draw"),
+        ("broadcast-3e", "--reset-races --draw"),
         ("backup-async", "--draw"),
         ("backup-sync", "--draw"),
         ("broadcast-3b", "--draw --max-msgs-per-op 9"),

@@ -2,19 +2,20 @@
 
 use common::{Handler, Node, Result};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 pub struct Server;
 
 #[derive(Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    Echo { echo: String },
+    Echo { echo: Value },
 }
 
 #[derive(Serialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
-    EchoOk { echo: String },
+    EchoOk { echo: Value },
 }
 
 impl Handler for Server {

@@ -45,7 +45,7 @@ impl ProcessSweepArguments {
     }
 
     pub(super) fn options(&self) -> Options {
-        self.draw.apply(Goal::Sweep, self.options.clone().without_clock_skew())
+        self.draw.apply(Goal::Sweep, self.options.clone().for_processes())
     }
 
     fn prepare(&self) -> Result<(Nodes, Options), Error> {

@@ -82,7 +82,7 @@ impl ProcessShrinkArguments {
     }
 
     pub(super) fn options(&self) -> Options {
-        self.draw.apply(Goal::Shrink, self.options.clone().without_clock_skew())
+        self.draw.apply(Goal::Shrink, self.options.clone().for_processes())
     }
 }
 

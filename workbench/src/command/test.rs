@@ -44,7 +44,7 @@ impl TestArguments {
 
     async fn run_all(self) -> Result<u8, Error> {
         let TestArguments { test_count, program, options } = self;
-        let mut options = options.without_clock_skew();
+        let mut options = options.for_processes();
         let mut ctrl_c = CtrlC::of_process()?;
         let node = program.command();
         let first = options.seed_or_random();

@@ -8,7 +8,7 @@ use world::error::Error;
 use world::numbers::{fraction, give, seconds, whole};
 use world::plan::Plan;
 use world::plan::liveness::{LivenessCheck, PROBE_INTERVAL};
-use world::plan::races::{GeneralRace, Race};
+use world::plan::races::{DirectedRace, GeneralRace, Race};
 use world::plan::scenario::{Action, Scenario};
 use world::record::history::History;
 use world::record::serving::MustServe;
@@ -55,8 +55,10 @@ pub(crate) struct AddedFlags {
         default_missing_value = "true", help_heading = FAULTS)]
     pub consensus: bool,
 
-    /// With --draw, run these races on a quarter of the seeds. Separate the names with commas. long-fault, late-request
-    /// and sudden-kill suit any workload; the other races need --churn and --consensus (not in Maelstrom)
+    /// With --draw, run these races on some of the seeds. Separate the names with commas. long-fault, late-request,
+    /// sudden-kill, quiet-partition, stretched-partition, random-partitions and one-writer suit any workload.
+    /// lagging-consumers is for kafka, and unusual-values for echo and txn-rw-register. The other races need --churn and
+    /// --consensus (not in Maelstrom)
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = Name::<NamedRace>::new(),
         conflicts_with = "scenario", hide_possible_values = true, help_heading = FAULTS)]
     #[serde(skip)]
@@ -204,6 +206,11 @@ pub(crate) struct AddedFlags {
     #[arg(skip)]
     #[serde(skip)]
     pub(super) general_race: Option<GeneralRace>,
+
+    /// The directed race that `--draw` has chosen for this seed, if any.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub(super) directed_race: Option<DirectedRace>,
 }
 
 fn liveness(text: &str) -> Result<Duration, String> {

@@ -102,8 +102,9 @@ impl Options {
             ("--max-median-latency", self.targets.max_median_latency, whole_run),
             ("--max-latency", self.targets.max_latency, whole_run),
         ];
+        let has_chosen_length = self.scenario.is_none() && self.drawing != Drawing::Done;
         let notes = limits.into_iter().filter_map(|(flag, limit, length)| {
-            let limit = limit.filter(|limit| *limit >= length && self.scenario.is_none())?;
+            let limit = limit.filter(|limit| *limit >= length && has_chosen_length)?;
             Some(format!("{flag} {limit} can't be exceeded in {length} ms: raise --time-limit"))
         });
         notes.collect()

@@ -126,12 +126,6 @@ impl Options {
         runner::system::is_intercepted().then_some(max_millis)
     }
 
-    /// Removes `--clock-skew`. Real processes can't have skewed clocks, because they all read this machine's clock.
-    pub(crate) fn without_clock_skew(mut self) -> Options {
-        self.added_mut().clock_skew = None;
-        self
-    }
-
     pub(crate) fn has_clock_faults(&self) -> bool {
         let has_steps = |scenario: Scenario| !scenario.clock_steps().is_empty();
         self.added().has_clock_faults || self.scenario().ok().flatten().is_some_and(has_steps)

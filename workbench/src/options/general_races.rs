@@ -39,21 +39,20 @@ const SPIKES: [u64; 4] = [1_200, 1_500, 2_500, 6_000];
 const SPIKE_FACTOR: u64 = 10;
 
 impl Options {
-    pub(crate) fn is_general_race(&self) -> bool {
-        self.added().general_race.is_some()
+    /// Whether this run is a general or a directed race, whose requests and faults replace those of the flags.
+    pub(crate) fn is_small_race(&self) -> bool {
+        self.added().general_race.is_some() || self.is_directed_race()
     }
 
-    /// Why the flags keep `race` from running, if they do. A challenge's races give way to a flag that the user has
-    /// fixed. Races that the user has named, after `--draw`, don't.
+    /// Why the flags keep `race` from running, if they do.
     pub(super) fn obstacle_to(&self, race: GeneralRace) -> Option<String> {
-        let fixed = REPLACED.iter().find(|field| self.may_draw("races") && !self.may_draw(field));
         let can_partition = self.has_partitions() && self.nodes.count() > 1;
         match race {
             SuddenKill if !self.has_kills() => Some("it needs kills".into()),
             LongFault if !can_partition && self.outage_kinds().is_empty() => {
                 Some("it needs partitions, kills or pauses".into())
             }
-            _ => fixed.map(|field| format!("--{} is fixed", field.replace('_', "-"))),
+            _ => self.fixed_flag(&REPLACED),
         }
     }
 

@@ -1,16 +1,28 @@
-//! The values of `--races`, which names both the races of consensus and the general races.
+//! The values of `--races`, which names the races of consensus, the general races and the directed races.
 
 use std::sync::LazyLock;
 
 use clap::ValueEnum;
 use clap::builder::PossibleValue;
-use world::plan::races::{GeneralRace, Race};
+use world::plan::races::{DirectedRace, GeneralRace, Race};
 
 /// A value of `--races`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum NamedRace {
     Consensus(Race),
     General(GeneralRace),
+    Directed(DirectedRace),
+}
+
+impl NamedRace {
+    pub fn directed(self) -> Option<DirectedRace> {
+        if let NamedRace::Directed(race) = self { Some(race) } else { None }
+    }
+}
+
+/// Picks the race for `turn` by cycling through `races`.
+pub(super) fn in_turn<T: Copy>(races: &[T], turn: u64) -> Option<T> {
+    Some(races[turn.checked_rem(races.len() as u64)? as usize])
 }
 
 impl ValueEnum for NamedRace {
@@ -18,7 +30,8 @@ impl ValueEnum for NamedRace {
         static ALL: LazyLock<Vec<NamedRace>> = LazyLock::new(|| {
             let consensus = Race::value_variants().iter().copied().map(NamedRace::Consensus);
             let general = GeneralRace::value_variants().iter().copied().map(NamedRace::General);
-            consensus.chain(general).collect()
+            let directed = DirectedRace::value_variants().iter().copied().map(NamedRace::Directed);
+            consensus.chain(general).chain(directed).collect()
         });
         &ALL
     }
@@ -26,6 +39,7 @@ impl ValueEnum for NamedRace {
     fn to_possible_value(&self) -> Option<PossibleValue> {
         match self {
             NamedRace::Consensus(race) => race.to_possible_value(),
+            NamedRace::Directed(race) => race.to_possible_value(),
             NamedRace::General(race) => race.to_possible_value(),
         }
     }

@@ -7,12 +7,13 @@ use std::time::Duration;
 use world::error::Error;
 use world::network::Distribution::Exponential;
 use world::plan::races::Race::{self, *};
-use world::plan::races::{GeneralRace, MIN_NODES, RaceSetting};
+use world::plan::races::{DirectedRace, GeneralRace, MIN_NODES, RaceSetting};
 use world::plan::{Draw, Plan};
 use world::random;
+use world::text::joined;
 
 use super::churn::MAX_STEPS;
-use super::race_flag::NamedRace;
+use super::race_flag::{NamedRace, in_turn};
 use super::sample::pick;
 use super::{Drawing, Options};
 
@@ -49,11 +50,6 @@ const TURNS: [Race; 14] = [
 /// The guesses at a server's election timeout, in milliseconds.
 const TIMEOUTS: [u64; 6] = [200, 300, 400, 600, 1_000, 2_000];
 
-/// Picks the race for `turn` by cycling through `races`.
-fn in_turn<T: Copy>(races: &[T], turn: u64) -> Option<T> {
-    Some(races[turn.checked_rem(races.len() as u64)? as usize])
-}
-
 impl Options {
     /// Whether the flags allow the races of consensus. A race schedules its own requests, so it can't run if the user
     /// has fixed the rate.
@@ -78,7 +74,7 @@ impl Options {
             }
             (NAMED_RACE_REMAINDER, _) => match self.named_race_of(seed)? {
                 NamedRace::Consensus(race) => Some(race),
-                NamedRace::General(_) => None,
+                NamedRace::General(_) | NamedRace::Directed(_) => None,
             },
             (_, 2) => self.added().write_free_reads.then_some(StaleLeader),
             (_, 6) => self.added().max_disk_overhead.map(|_| NeedlessSnapshot),
@@ -93,18 +89,24 @@ impl Options {
     /// The races in `--races` that the other flags allow. `--faults` replaces them all.
     pub(super) fn runnable_races(&self) -> Vec<NamedRace> {
         let races = self.added().races.iter().copied();
-        races.filter(|race| !self.has_fault_flag() && self.note_on_race(*race).is_none()).collect()
+        races.filter(|race| !self.has_fault_flag() && self.why_skipped(*race).is_none()).collect()
     }
 
+    /// The race of `--races` that `seed` runs, apart from the directed races, which have other seeds.
     pub(super) fn named_race_of(&self, seed: u64) -> Option<NamedRace> {
         let remainder = if self.draws_churn() { NAMED_RACE_REMAINDER } else { 0 };
-        in_turn(&self.runnable_races(), seed / SEEDS_PER_RACE)
-            .filter(|_| seed % SEEDS_PER_RACE == remainder)
+        let mut races = self.runnable_races();
+        races.retain(|race| race.directed().is_none());
+        in_turn(&races, seed / SEEDS_PER_RACE).filter(|_| seed % SEEDS_PER_RACE == remainder)
     }
 
     /// The name of the race that `for_seed` has chosen, if any.
     pub(super) fn race_name(&self) -> Option<&'static str> {
-        self.added().race.map(Race::name).or(self.added().general_race.map(GeneralRace::name))
+        self.added()
+            .race
+            .map(Race::name)
+            .or(self.added().general_race.map(GeneralRace::name))
+            .or(self.added().directed_race.map(DirectedRace::name))
     }
 
     pub(super) fn check_races(&self) -> Result<(), Error> {
@@ -128,12 +130,16 @@ impl Options {
         let races = &self.added().races;
         if races.is_empty() || self.has_fault_flag() || self.drawing == Drawing::Done {
             vec![]
-        } else if self.is_drawing() {
-            races.iter().filter_map(|race| self.note_on_race(*race)).collect()
+        } else if self.is_drawing()
+            || self.may_remove_cost_limits() && races.iter().all(|race| race.directed().is_some())
+        {
+            self.notes_on_skipped_races()
         } else if self.draws_churn() {
             vec![]
         } else if self.drawing == Drawing::Off {
             vec!["--races has no effect without --draw (with make, DRAW=yes)".into()]
+        } else if !self.directed_races().is_empty() {
+            vec!["--races: only directed races run, because the other seeds have to check a limit on latency".into()]
         } else {
             vec![
                 "--races has no effect, because every run has to check a limit on latency or cost"
@@ -142,8 +148,23 @@ impl Options {
         }
     }
 
-    fn note_on_race(&self, race: NamedRace) -> Option<String> {
-        let (name, why) = match race {
+    /// One note for all races that are skipped for the same reason.
+    fn notes_on_skipped_races(&self) -> Vec<String> {
+        let mut skipped: Vec<_> =
+            self.added().races.iter().filter_map(|race| self.why_skipped(*race)).collect();
+        skipped.dedup();
+        let notes = skipped.chunk_by(|(_, one), (_, other)| one == other).map(|races| {
+            let names = joined(races.iter().map(|(name, _)| format!("\"{name}\"")), "and");
+            let subject = if races.len() == 1 { names } else { format!("each of {names}") };
+            format!("--races: {subject} is skipped, because {}", races[0].1)
+        });
+        notes.collect()
+    }
+
+    /// The race's name, and what keeps it from running.
+    fn why_skipped(&self, race: NamedRace) -> Option<(&'static str, String)> {
+        Some(match race {
+            NamedRace::Directed(race) => (race.name(), self.obstacle_to_directed(race)?),
             NamedRace::General(race) => (race.name(), self.obstacle_to(race)?),
             NamedRace::Consensus(race) if !self.draws_races() => {
                 let why = "it needs --consensus, partitions, three nodes and no fixed --rate";
@@ -151,8 +172,14 @@ impl Options {
             }
             NamedRace::Consensus(race) if self.has_faults_for(race) => return None,
             NamedRace::Consensus(race) => (race.name(), "it needs kills".into()),
-        };
-        Some(format!("--races: \"{name}\" is skipped, because {why}"))
+        })
+    }
+
+    /// Names one of `fields` that the user has fixed. A challenge's races give way to such a flag. Races that the user has
+    /// named, after `--draw`, don't.
+    pub(super) fn fixed_flag(&self, fields: &[&str]) -> Option<String> {
+        let field = fields.iter().find(|field| self.may_draw("races") && !self.may_draw(field))?;
+        Some(format!("--{} is fixed", field.trim_start_matches("reset-").replace('_', "-")))
     }
 
     /// Chooses the race's settings. Flags that come after `--draw` on the command line keep their values.

@@ -93,7 +93,9 @@ impl Options {
     /// also gets its default for `--must-serve`.
     pub fn for_seed(&self, seed: u64) -> Options {
         let mut drawn = self.clone().with_faults_of(seed);
-        if self.is_drawing() {
+        if let Some(race) = self.directed_race_of(seed) {
+            drawn.draw_directed_race(race, seed);
+        } else if self.is_drawing() {
             match self.named_race_of(seed) {
                 Some(NamedRace::General(race)) => drawn.draw_general_race(race, seed),
                 _ if self.draws_churn() => drawn.draw_churn(seed),
@@ -103,6 +105,9 @@ impl Options {
                 drawn.remove_cost_limits();
             }
             drawn.drawing = Drawing::Done;
+        } else if !self.directed_races().is_empty() {
+            // This seed runs the unchanged challenge.
+            drawn.added_mut().races.clear();
         }
         drawn.with_serving_probes()
     }
@@ -120,7 +125,7 @@ impl Options {
             return format!(", varied by each seed{churn}");
         }
         if self.drawing != Drawing::Done {
-            return String::new();
+            return if self.directed_races().is_empty() { "" } else { ", with races" }.to_owned();
         }
         let is_churn = self.added().is_churn_run;
         let churn = if is_churn { "churn with " } else { "" };
@@ -143,7 +148,7 @@ impl Options {
         format!(", {}, as drawn", joined(parts, "and"))
     }
 
-    /// Whether `--draw` takes effect. It has no effect in these cases:
+    /// Whether `--draw` randomises the options. It doesn't in these cases:
     ///
     /// - The run has a scenario.
     /// - The run has a latency limit. Every randomised option would change the measured latency.
@@ -155,12 +160,19 @@ impl Options {
         let is_single_failover = self.nemesis.is_empty()
             && self.added().liveness.and(self.added().max_service_bytes).is_some();
         let limits_latency = self.targets.max_latency.or(self.targets.max_median_latency).is_some();
-        self.may_draw("max_msgs_per_op")
-            && self.may_draw("max_bytes_per_op")
-            && self.may_draw("max_key_share")
-            && !limits_latency
-            && !is_single_failover
-            && self.scenario.is_none()
+        self.may_remove_cost_limits() && !limits_latency && !is_single_failover
+    }
+
+    /// Whether `--draw` may give a seed a run without the limits on costs.
+    pub(super) fn may_remove_cost_limits(&self) -> bool {
+        let limits = [
+            "max_msgs_per_op",
+            "max_bytes_per_op",
+            "max_key_share",
+            "max_latency",
+            "max_median_latency",
+        ];
+        limits.iter().all(|limit| self.may_draw(limit)) && self.scenario.is_none()
     }
 
     pub(super) fn may_draw(&self, field: &str) -> bool {

@@ -12,7 +12,7 @@ use world::workload::WorkloadKind;
 
 use super::panics::FatalException;
 use super::seed_outcome::{
-    FEW_OPERATIONS, OVERLOAD, PANICS, SERDE_ERRORS, SeedOutcome, UNREADABLE_REPLIES,
+    DIRECTED_RACE, FEW_OPERATIONS, OVERLOAD, PANICS, SERDE_ERRORS, SeedOutcome, UNREADABLE_REPLIES,
     UNTRIED_RESTARTS,
 };
 use super::sweep_numbers::is_rarely_served;
@@ -113,7 +113,7 @@ impl RunGroups {
         let large =
             valid.saturating_sub(self.warned.get(FEW_OPERATIONS).map_or(0, |group| group.runs));
         let warned = self.warned.iter().filter(|(name, group)| match name.as_str() {
-            FEW_OPERATIONS => false,
+            DIRECTED_RACE | FEW_OPERATIONS => false,
             UNTRIED_RESTARTS => !self.has_tried_restarts,
             name if name == Finding::RARELY_SERVED.name() => is_rarely_served(group.runs, large),
             _ => true,

@@ -27,7 +27,7 @@ pub(crate) enum PlanSource {
     MostlyReads,
     /// A seed's run with `--liveness` but without churn, whose faults leave a correct server time to answer.
     LivenessWithoutChurn,
-    /// A general race, which may have too few operations of some kind for one to succeed.
+    /// A general or directed race, which may have too few operations of some kind for one to succeed.
     GeneralRace,
 }
 
@@ -45,7 +45,7 @@ impl PlanSource {
         match options.scenario {
             _ if options.is_mostly_reads() => PlanSource::MostlyReads,
             Some(_) => PlanSource::Scenario,
-            None if options.is_general_race() => PlanSource::GeneralRace,
+            None if options.is_small_race() => PlanSource::GeneralRace,
             None if options.added().liveness.is_some() && !options.may_prevent_all_service() => {
                 PlanSource::LivenessWithoutChurn
             }

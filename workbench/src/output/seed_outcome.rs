@@ -79,6 +79,9 @@ pub(crate) const UNTRIED_RESTARTS: &str = "untried-restarts";
 /// The finding for a valid run that is too small to show how often the cluster serves. It is counted, but not shown.
 pub(crate) const FEW_OPERATIONS: &str = "few-operations";
 
+/// The finding for a valid run of a directed race. It is counted, but not shown.
+pub(crate) const DIRECTED_RACE: &str = "directed-race";
+
 /// The finding for a run with a panic or an uncaught exception in a node's log.
 pub(crate) const PANICS: &str = "panics";
 
@@ -110,6 +113,12 @@ pub struct PartitionOutcome {
 }
 
 impl SeedOutcome {
+    /// The messages per operation, for a sweep's statistics. Minutes of retries for a few operations would distort them.
+    pub(crate) fn typical_msgs_per_op(&self) -> Option<f64> {
+        let is_race = self.findings.iter().any(|name| name == DIRECTED_RACE);
+        (self.is_measured() && !is_race).then_some(self.msgs_per_op)
+    }
+
     /// Parses a line of `runs.jsonl`, which any version of the workbench may have written.
     pub fn read(line: &str) -> serde_json::Result<SeedOutcome> {
         // Try the current format first, because nearly all lines use it.

@@ -73,7 +73,7 @@ impl Tally {
         }
         self.lost += outcome.lost as u64;
         if outcome.is_measured() {
-            self.msgs_per_op.push(outcome.msgs_per_op);
+            self.msgs_per_op.extend(outcome.typical_msgs_per_op());
             for (all, millis) in [
                 (&mut self.converged, outcome.converged_millis),
                 (&mut self.median_latencies, outcome.stable_median_millis),

@@ -85,7 +85,7 @@ impl Comparison {
         if self.pairs.iter().flatten().any(is_rarely_served) {
             rows.push(("Rarely served", self.each(|runs| runs.share(is_rarely_served))));
         }
-        let per_op = |run: &SeedOutcome| Some(run.msgs_per_op);
+        let per_op = SeedOutcome::typical_msgs_per_op;
         let messages = self.each(|runs| runs.spread(per_op, |number| format!("{number:.2}"), ""));
         if self.has_values() {
             let converged = |run: &SeedOutcome| run.converged_millis.is_some();

@@ -34,8 +34,8 @@ pub use crate::compat::{CutOutcome, SeedOutcome};
 use crate::options::Options;
 use crate::output::run_info::RunInfo;
 use crate::output::seed_outcome::{
-    FEW_OPERATIONS, OVERLOAD, PANICS, PartitionOutcome, SERDE_ERRORS, UNREADABLE_REPLIES,
-    UNTRIED_RESTARTS,
+    DIRECTED_RACE, FEW_OPERATIONS, OVERLOAD, PANICS, PartitionOutcome, SERDE_ERRORS,
+    UNREADABLE_REPLIES, UNTRIED_RESTARTS,
 };
 use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::run::{FinishedRun, KeptJournal, check, untried_restarts};
@@ -80,6 +80,8 @@ impl SeedOutcome {
         let missed = results.targets.iter().filter(|target| target.verdict() != Verdict::Valid);
         let values = results.workload.values();
         let latencies = values.and_then(|values| values.set_full.stable_latencies);
+        // In a directed race, the latency would only measure the race's own partition.
+        let latencies = latencies.filter(|_| !options.is_directed_race());
         let outages = outages(&recording.history);
         let injected = || outages.iter().filter(|outage| !outage.is_destruction());
         let count = |kind| injected().filter(|outage| outage.kind == kind).count();
@@ -87,13 +89,15 @@ impl SeedOutcome {
         let (messages, logs) = (&results.net.traffic, results.workload.logs());
         let mut findings: Vec<_> =
             results.findings().into_iter().map(|finding| finding.0).collect();
-        // A general race doesn't have the challenge's load and faults, so it can't show how often the cluster serves.
+        // A small race doesn't have the challenge's load and faults, so it can't show how often the cluster serves.
         if results.has_few_operations()
-            || (options.is_general_race() && results.verdict == Verdict::Valid)
+            || (options.is_small_race() && results.verdict == Verdict::Valid)
         {
             findings.retain(|name| *name != Finding::RARELY_SERVED.name());
             findings.push(FEW_OPERATIONS);
         }
+        let is_valid_race = options.is_directed_race() && results.verdict == Verdict::Valid;
+        findings.extend(is_valid_race.then_some(DIRECTED_RACE));
         if count(OutageKind::Killed) > 0 && options.scenario.is_none() {
             let run = FinishedRun {
                 info: RunInfo::new(options, seed, recording, results.verdict.into()),

@@ -154,6 +154,12 @@ impl Flaw for RetriesInTheHandler {
     const WAITS: bool = true;
 }
 
+pub struct RetriesForAMinute;
+
+impl Flaw for RetriesForAMinute {
+    const MAX_ATTEMPTS: usize = 60;
+}
+
 pub struct RetriesOnce;
 
 impl Flaw for RetriesOnce {

@@ -37,7 +37,7 @@ impl<M: Manner> Handler for Server<M> {
     }
 }
 
-/// The correct server.
+/// Correct for Maelstrom's payloads, which are all strings.
 pub struct Faithful;
 
 impl Manner for Faithful {

@@ -13,7 +13,7 @@ use super::broadcast::Response;
 /// The node that forwards values to all others.
 const HUB: &str = "n0";
 
-/// How the hub forwards values. The defaults are correct.
+/// How the hub forwards values. The defaults meet the targets, but lose values in a partition.
 pub trait Hub: Send + Sync + 'static {
     /// How many times the hub sends each value to each node.
     const COPIES: usize = 1;

@@ -6,16 +6,17 @@ use std::path::{Path, PathBuf};
 
 use common::{Message, Output};
 use known_bad::broadcast::{
-    DropsEveryTenthValue, Flawless, NeverDeliversToOneNode, NeverRetries, RetriesInTheHandler,
-    Server as Broadcast,
+    DropsEveryTenthValue, Flawless, NeverDeliversToOneNode, NeverRetries, RetriesForAMinute,
+    RetriesInTheHandler, Server as Broadcast,
 };
 use known_bad::counters::{AtService, ForwardsOnce, Gossiper, Linearizable, ReadsThenWrites};
-use known_bad::echo::{ChangesThePayload, Server as Echo};
+use known_bad::echo::{ChangesThePayload, Faithful, Server as Echo};
 use known_bad::hub::{Sends, Server as Hub, Waits, WaitsNowAndThen};
 use known_bad::ids::{Centralised, CounterWithoutTheName, NameAndCount, Server as Ids};
 use known_bad::logs::at_service::{Compares, Lists};
 use known_bad::logs::in_memory::{
-    ForgetsOtherKeys, InMemory, KeepsTheNewest, RejectsEveryFifth, SharesOffsets, SkipsWithinAPoll,
+    ForgetsOtherKeys, HidesTheLast, InMemory, KeepsTheNewest, NewestFirst, RejectsEveryFifth,
+    SharesOffsets, SkipsWithinAPoll, StoresTwice,
 };
 use known_bad::logs::leaders::{Leaders, ReportsTimeout, ShowsOnlyItsOwn};
 use known_bad::outages::{ids, values};
@@ -28,7 +29,8 @@ use known_bad::steady_state::{Disrupts, KeepsEveryResult, Logged, LogsReads};
 use known_bad::transactions::at_service::{InLinKv, WastesTimestamps};
 use known_bad::transactions::led::Led;
 use known_bad::transactions::one_node::{
-    ForgetsEvenValues, Interleaves, Invents, KeepsWhatFailed, OneNode, Serial,
+    ForgetsEvenValues, ForgetsItsOwnWrites, Interleaves, Invents, KeepsWhatFailed,
+    OmitsTheLastStep, OneNode, Serial,
 };
 use known_bad::transactions::versions::{
     CountsItsOwn, CountsWrites, KeepsTheLastToArrive, KeepsWhatItRejects, ReplicatesLate,
@@ -59,14 +61,42 @@ struct Requirement {
     node: Program,
     /// The findings of the first invalid run, separated by commas.
     findings: &'static str,
+    /// Whether only the challenge's directed races show the violation.
+    needs_race: bool,
+}
+
+fn found_by_races() -> Vec<Requirement> {
+    let gives_up = Program::of::<Broadcast<RetriesForAMinute>>;
+    let sends_once = Program::of::<Hub<Sends<1>>>;
+    let lost = "lost, incomplete";
+    let rows = [
+        ("echo", "any JSON value", Program::of::<Echo<Faithful>>(), "wrong-echoes"),
+        ("broadcast-3c", "A partition may last for minutes", gives_up(), lost),
+        ("broadcast-3d", "Everything that", sends_once(), "incomplete"),
+        ("broadcast-3e", "Everything that", sends_once(), "incomplete"),
+        (
+            "kafka-5a",
+            "from wherever it stands",
+            Program::of::<InMemory<HidesTheLast>>(),
+            "stuck-consumer",
+        ),
+    ];
+    rows.map(|(challenge, sentence, node, findings)| Requirement {
+        challenge,
+        sentence,
+        node,
+        findings,
+        needs_race: true,
+    })
+    .into()
 }
 
 fn all() -> Vec<Requirement> {
     drop(Stage::with_flags("", "").with_workload::<causal_workload::CausalBroadcast>());
     drop(Stage::with_flags("", "").with_workload::<shards_workload::Shards>());
-    let mut all = vec![];
+    let mut all = found_by_races();
     let mut add = |challenge, sentence, node, findings| {
-        all.push(Requirement { challenge, sentence, node, findings });
+        all.push(Requirement { challenge, sentence, node, findings, needs_race: false });
     };
     let challenge = "echo";
     let echo = Program::of::<Echo<ChangesThePayload>>();
@@ -138,7 +168,7 @@ fn all() -> Vec<Requirement> {
     let silent = rejects_reads_at_n1::<AtService<Linearizable>>();
     add(challenge, sum, Program::of::<AtService<ReadsThenWrites>>(), "wrong-sums");
     add(challenge, sum, sends_once, "wrong-sums");
-    add(challenge, sum, silent, "availability");
+    add(challenge, "must answer every request", silent, "availability");
 
     let challenge = "kafka-5a";
     let rejecting = Program::of::<InMemory<RejectsEveryFifth>>();
@@ -148,6 +178,18 @@ fn all() -> Vec<Requirement> {
     add(challenge, "Every request is answered", rejecting, "failures");
     add(challenge, "Each offset in a log holds one message", shares, "inconsistent-offsets");
     add(challenge, "A client that keeps polling gets the messages", skips, "int-poll-skip");
+    add(
+        challenge,
+        "each message has one offset",
+        Program::of::<InMemory<StoresTwice>>(),
+        "duplicate",
+    );
+    add(
+        challenge,
+        "in offset order",
+        Program::of::<InMemory<NewestFirst>>(),
+        "int-nonmonotonic-poll",
+    );
     add(challenge, "Every acknowledged message can be read", keeps, "unseen");
 
     let forgets = Program::of::<InMemory<ForgetsOtherKeys>>();
@@ -159,6 +201,15 @@ fn all() -> Vec<Requirement> {
     let keeps = Program::of::<Leaders<ReportsTimeout>>();
     add("kafka-5b", "also at the other node", keeps, "forgotten-commit");
 
+    let rejects_some = changes::<Lists<Compares>>("send_ok", an_error_now_and_then);
+    add("kafka-5b", "Everything that", rejects_some, "G1a, failures");
+    add(
+        "kafka-5c",
+        "Everything that",
+        Program::of::<Leaders<ReportsTimeout>>(),
+        "forgotten-commit",
+    );
+
     let lists = Program::of::<Lists<Compares>>();
     add("kafka-5c", "at most 5 messages per operation", lists, "server-msgs-per-op");
 
@@ -169,6 +220,18 @@ fn all() -> Vec<Requirement> {
     let loses = Program::of::<OneNode<ForgetsEvenValues>>();
     add(challenge, "Every transaction is answered, and none fails", rejecting, "availability");
     add(challenge, "A read returns a value that was written", invents, "unwritten-value");
+    add(
+        challenge,
+        "Execute the operations in order",
+        Program::of::<OneNode<ForgetsItsOwnWrites>>(),
+        "missing-write",
+    );
+    add(
+        challenge,
+        "return them with the reads filled in",
+        Program::of::<OneNode<OmitsTheLastStep>>(),
+        "altered-reply",
+    );
     add(challenge, "A write stays until a later one", loses, "lost-write");
     add(challenge, "Transactions overwrite each other in the same order", mixes, "G0");
 
@@ -188,6 +251,7 @@ fn all() -> Vec<Requirement> {
     // An aborted read needs a failed transaction, so availability fails too.
     let aborts = Program::of::<Versioned<KeepsWhatItRejects>>();
     let interleaves = Program::of::<Versioned<ShowsEachWrite>>();
+    add(challenge, "Everything that", Program::of::<Versioned<ReplicatesLate>>(), "missing-write");
     add(challenge, "| aborted read |", aborts, "G1a, availability");
     add(challenge, "| intermediate read |", interleaves.clone(), "G1b, G1c");
     add(challenge, "| circular information flow |", interleaves, "G1b, G1c");
@@ -315,10 +379,12 @@ impl Requirement {
         let challenge = challenges.iter().find(|challenge| challenge.name == self.challenge);
         let flags = &challenge.expect("a line of challenges.mk").flags;
         // The known-bad nodes use `lin-kv` instead of implementing Raft.
-        let mut options: Options = format!("{flags} --no-services=false").parse().unwrap();
+        let draw = if self.needs_race { "--draw" } else { "" };
+        let mut options: Options = format!("{flags} --no-services=false {draw}").parse().unwrap();
         options.rate = options.rate.min(max_rate);
-        (1..=SEEDS).find_map(|seed| {
-            let results = results(&self.node, &options, seed).unwrap();
+        let is_race = |seed: &u64| options.for_seed(*seed).introduction().contains("the race");
+        (1..=SEEDS).filter(|seed| !self.needs_race || is_race(seed)).find_map(|seed| {
+            let results = results(&self.node, &options.for_seed(seed), seed).unwrap();
             (results.verdict == Verdict::Invalid).then(|| (seed, invalid(&results).join(", ")))
         })
     }

@@ -62,7 +62,7 @@ impl SweepRuns {
         self.groups.add(outcome);
         let millis = |millis: Option<u64>| millis.map(|millis| millis as f64);
         let numbers = [
-            outcome.is_measured().then_some(outcome.msgs_per_op),
+            outcome.typical_msgs_per_op(),
             millis(outcome.converged_millis),
             millis(outcome.stable_median_millis),
             millis(outcome.stable_max_millis),

@@ -74,7 +74,7 @@ impl<J: Judge> Search<J> {
         self.is_time_expensive = self.best.options.added().liveness.is_some()
             || self.best.is_chaotic()
             || self.best.has_late_requests()
-            || self.best.options.is_general_race();
+            || self.best.options.is_small_race();
         self.narrow(first)?;
         self.refine(MAX_CYCLES)?;
         // The coarse passes often succeed on a run that the refinements have simplified, so start again.

@@ -145,6 +145,14 @@ impl LogFlaw for KeepsTheNewest {
     }
 }
 
+/// Returns nothing if a poll starts at the newest of several messages.
+pub struct HidesTheLast;
+impl LogFlaw for HidesTheLast {
+    fn poll(log: &Log, from: usize) -> Log {
+        if from > 0 && from + 1 == log.len() { vec![] } else { Faultless::poll(log, from) }
+    }
+}
+
 /// Starts a poll after the requested offset instead of at it.
 pub struct StartsTooLate;
 impl LogFlaw for StartsTooLate {

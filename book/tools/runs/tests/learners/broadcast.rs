@@ -52,7 +52,8 @@ pub fn add(table: &mut Table) {
     table.wrong("drops the queue of a peer that seems dead", node(&[Queues(200), DropsDeadPeers]));
     table.wrong("retries with the next value only", node(&[WithTheNext]));
     table.wrong("sends all again after a missed heartbeat", node(&[Heartbeat]));
-    table.unseen("gives up after 60 s", node(&[Tries(55)]));
+    table.wrong("sends all that it has after a change", node(&[Everything, OnlyIfChanged]));
+    table.wrong("gives up after 60 s", node(&[Tries(55)]));
 
     table.challenge("broadcast-overload");
     table.right("a batch for each peer, twice a second", named("batches"));
@@ -67,17 +68,18 @@ pub fn add(table: &mut Table) {
     table.unseen("one window for all peers", policies::shared_window());
 
     table.challenge("broadcast-3d");
-    table.right("a star, without acks", node(&[Once, Star]));
-    table.right("tells all peers, who tell no one", node(&[Once, NoRelay]));
+    table.wrong("a star, without acks", node(&[Once, Star]));
+    table.wrong("tells all peers, who tell no one", node(&[Once, NoRelay]));
     table.right("a star, and retries each value", node(&[Tries(usize::MAX), Star]));
+    table.wrong("a star that gives up after 60 s", node(&[Tries(55), Star]));
     table.large("floods the grid", node(&[Once, Neighbours]));
     table.large("a star with batches every 500 ms", node(&[Queues(500), Star]));
     table.wrong("a star whose middle does not relay", node(&[Once, Star, NoRelay]));
 
     table.challenge("broadcast-3e");
     table.right("a star with a queue for each peer", node(&[Queues(200), Star]));
-    table.right("a star with a timer that runs while there is news", node(&[Timer, Star]));
-    table.right("a star, without acks", node(&[Once, Star]));
+    table.wrong("a star with a timer that runs while there is news", node(&[Timer, Star]));
+    table.wrong("a star, without acks", node(&[Once, Star]));
     table.wrong("clears the queue after the ack", node(&[Queues(200), Star, ClearsAfterAck]));
     table.wrong("resets \"the timer runs\" after sending", node(&[Timer, Star, ResetsLate]));
     table.wrong("sends no batch to its last sender", node(&[Timer, Star, SkipsLastSender]));
@@ -125,6 +127,7 @@ enum Twist {
     ClearsAfterAck,
     OneAckForAll,
     DropsDeadPeers,
+    OnlyIfChanged,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -363,9 +366,15 @@ impl Broadcast {
     }
 
     async fn send_everything(self, peer: String) {
+        let mut sent = 0;
         loop {
             pause(500).await;
-            self.node.send(&peer, &Request::Gossip { messages: self.read() });
+            let messages = self.read();
+            if replace(&mut sent, messages.len()) < messages.len()
+                || !self.twists.has(OnlyIfChanged)
+            {
+                self.node.send(&peer, &Request::Gossip { messages });
+            }
         }
     }
 

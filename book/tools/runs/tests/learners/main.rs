@@ -10,6 +10,7 @@ mod commit;
 mod consensus;
 mod counter;
 mod design;
+mod directed_races;
 mod echo;
 mod electives;
 mod general_races;
@@ -212,7 +213,6 @@ fn bugs_that_need_a_large_run_are_found() {
 fn the_flags_that_chapters_suggest_find_bugs_that_the_challenges_miss() {
     for wrong in solutions(&[Is::Unseen]) {
         let more = match wrong.challenge {
-            "broadcast-3c" => "--time-limit 99 --nemesis-interval 70",
             "counter" => "--loss 0.01 --availability 0",
             _ => continue,
         };
@@ -225,7 +225,9 @@ fn the_flags_that_chapters_suggest_find_bugs_that_the_challenges_miss() {
 
 #[test]
 fn right_solutions_are_valid() {
-    let blamed = solutions(&[Is::Right]).into_iter().filter_map(|right| right.blame(11..=15));
+    let blamed = solutions(&[Is::Right])
+        .into_iter()
+        .filter_map(|right| right.blame(11..=15).or_else(|| right.blame(9..=9)));
     assert_eq!(blamed.collect::<String>(), "");
 }
 

@@ -39,7 +39,7 @@ pub fn add(table: &mut Table) {
     table.wrong("a Lamport time for each write", node(&[RETRIES, TimesEachWrite]));
     table.wrong("breaks no ties between nodes", node(&[RETRIES, NoTieBreak]));
     table.wrong("clears the queue after the ack", node(&[Batches, ClearsAfterAck]));
-    table.unseen("the greater value wins", node(&[RETRIES, GreaterWins]));
+    table.wrong("the greater value wins", node(&[RETRIES, GreaterWins]));
 
     table.challenge("txn-6c");
     table.right("retries each transaction", node(&[RETRIES]));

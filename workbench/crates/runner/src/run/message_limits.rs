@@ -1,6 +1,8 @@
 //! Detects message storms: runs in which the nodes send far more messages than the workload can explain. Such a run is
 //! stopped.
 
+use std::time::Duration;
+
 use tokio::time::Instant;
 use world::error::Error;
 use world::names::NodeNames;
@@ -68,6 +70,14 @@ impl MessageLimits {
             examples: vec![],
             describe: None,
         }
+    }
+
+    /// Raises the limit for a main phase of minutes, so that nodes may gossip as often as in a short run.
+    pub(crate) fn lasting(self, main_phase: Duration) -> MessageLimits {
+        const SHORT_RUN: Duration = Duration::from_secs(120);
+        const PER_SECOND: u64 = 30_000;
+        let more = main_phase.saturating_sub(SHORT_RUN).as_secs().saturating_mul(PER_SECOND);
+        MessageLimits { max_in_total: self.max_in_total.saturating_add(more), ..self }
     }
 
     /// Shows the examples of a storm as the server describes them.
@@ -147,8 +157,6 @@ impl MessageLimits {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use serde_json::value::RawValue;
     use world::endpoint::Endpoint;
     use world::network::Disposition;

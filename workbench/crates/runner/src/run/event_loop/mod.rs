@@ -222,6 +222,7 @@ impl<'a> EventLoop<'a> {
         let operations = operations.max(plan.end().since(Time::ZERO).as_secs());
         let message_limits =
             MessageLimits::new(&settings.nodes, settings.session.workers as u64, operations)
+                .lasting(plan.end().since(Time::ZERO))
                 .described_by(cluster.describe());
         let mut network = Network::new(settings.conditions, plan.take_faults(), seed);
         if let Some(delays) = &plan.delays {

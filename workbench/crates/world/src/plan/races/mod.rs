@@ -6,8 +6,10 @@
 //!
 //! The roles are three groups of nodes, not three single nodes. So a race works for any cluster of three or more.
 //!
-//! These races test consensus. A [`GeneralRace`] suits any workload.
+//! These races test consensus. A [`GeneralRace`] suits any workload, and a `DirectedRace` tests one guarantee of a
+//! challenge.
 
+mod directed;
 mod general;
 mod logs;
 mod planner;
@@ -17,6 +19,8 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 
+#[doc(hidden)]
+pub use self::directed::DirectedRace;
 pub use self::general::GeneralRace;
 use self::planner::Planner;
 use super::Draw;

@@ -77,6 +77,20 @@ impl LogOperation<'_> {
         self.polled().iter().map(move |(key, entries)| (*key, highest(entries))).chain(sent)
     }
 
+    /// Updates the offset that the client will poll next for each key, after this operation has succeeded.
+    pub fn advance(&self, positions: &mut BTreeMap<usize, i64>) {
+        if let LogAction::Assign { keys, committed } = &self.action {
+            let after = |key| Some(committed.as_ref()?.get(key)?.saturating_add(1));
+            let position = |key| positions.get(key).copied().or_else(|| after(key)).unwrap_or(0);
+            *positions = keys.iter().map(|key| (*key, position(key))).collect_compact();
+        }
+        for (key, entries) in self.polled() {
+            let Some(highest) = entries.iter().map(|(offset, _)| *offset).max() else { continue };
+            let position = positions.entry(*key).or_default();
+            *position = highest.max(0).saturating_add(1).max(*position);
+        }
+    }
+
     /// Whether the operation is a send or a poll.
     pub fn is_read_or_write(&self) -> bool {
         matches!(self.action, LogAction::Send { .. } | LogAction::Poll(_))

@@ -82,6 +82,12 @@ fn read_entries(entries: &Json) -> Option<Entries> {
     Some(read)
 }
 
+/// Whether the argument of a poll is `[["poll", "follow"]]` rather than `[["poll"]]`.
+pub fn is_following(value: &Value) -> bool {
+    only_step(value)
+        .map_or_else(|| parse::<[[String; 2]; 1]>(value).is_some(), |step| step.len() == 2)
+}
+
 /// The keys of an `assign`.
 pub fn read_assigned(value: &Value) -> Option<Vec<String>> {
     parse(value)

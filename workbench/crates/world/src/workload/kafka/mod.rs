@@ -2,6 +2,7 @@
 
 mod check;
 mod client;
+mod consumers;
 mod explain;
 mod log_history;
 mod message;
@@ -11,11 +12,16 @@ use std::sync::Arc;
 
 pub use self::check::lag::PollLag;
 pub use self::check::{KafkaResults, check};
+pub(crate) use self::client::send;
+use self::consumers::StuckConsumer;
+pub(crate) use self::consumers::following_poll;
 pub use self::explain::excerpt::LogExcerpt;
 pub use self::explain::overwrite::Overwrite;
 pub use self::explain::{Answered, BrokenLog, LogAnswer};
 pub use self::message::LogMessage;
+use super::checks::CombinedResults;
 use super::{Input, ReadOffsets, Session, SessionOptions, Workload, WorkloadResults};
+use crate::checker::Verdict;
 use crate::edn::Edn;
 use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
@@ -65,6 +71,7 @@ impl Workload for Kafka {
         &[
             ("duplicate", "duplicated messages"),
             ("unseen", "unseen messages"),
+            ("stuck-consumer", "a stuck consumer"),
             ("never-sent", "never-sent messages"),
         ]
     }
@@ -74,6 +81,12 @@ impl Workload for Kafka {
     }
 
     fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
-        Arc::new(check(input.history, input.nodes, input.strict))
+        let results = Arc::new(check(input.history, input.nodes, input.strict));
+        // A lost message also keeps consumers from reaching the end, and is the better explanation.
+        let is_intact = results.verdict() == Verdict::Valid;
+        CombinedResults::add(
+            results,
+            StuckConsumer::check(input.history, input.nodes).filter(|_| is_intact),
+        )
     }
 }

@@ -5,7 +5,7 @@ use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use super::anomaly::{Commit, LogAnomaly, LogFault, WrongCommit};
-use crate::compact::{CollectCompact, IndexMap};
+use crate::compact::IndexMap;
 use crate::record::history::{Kind, Process};
 use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
 
@@ -66,19 +66,13 @@ fn all<'a>(history: &'a LogHistory<'a>) -> BTreeMap<usize, Vec<Commit<'a>>> {
     for poll in &history.operations {
         let positions = positions.entry(poll.process).or_default();
         match &poll.action {
-            LogAction::Assign { keys, committed } if poll.ending() == Kind::Ok => {
-                let after = |key| Some(committed.as_ref()?.get(key)?.saturating_add(1));
-                let position =
-                    |key| positions.get(key).copied().or_else(|| after(key)).unwrap_or(0);
-                *positions = keys.iter().map(|key| (*key, position(key))).collect_compact();
-            }
+            LogAction::Assign { .. } if poll.ending() == Kind::Ok => poll.advance(positions),
             LogAction::Poll(_) if poll.ending() == Kind::Ok => {
                 for (key, highest) in poll.highest_offsets() {
                     let Some(offset) = highest.map(|highest| highest.max(0)) else { continue };
                     commits.entry(key).or_default().push(Commit { poll, offset });
-                    let position = positions.entry(key).or_default();
-                    *position = offset.saturating_add(1).max(*position);
                 }
+                poll.advance(positions);
             }
             LogAction::Poll(_) if poll.ending() == Kind::Info => {
                 for (key, offset) in positions {

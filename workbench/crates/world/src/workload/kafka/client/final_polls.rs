@@ -10,10 +10,12 @@ use rand::RngExt;
 use rand::rngs::StdRng;
 use serde_json::json;
 
+use super::catch_up::CatchUp;
 use super::log_client::poll;
 use crate::compact::{CollectCompact, IndexMap};
 use crate::record::history::{Event, History, Kind};
 use crate::time::Time;
+use crate::workload::kafka::consumers::has_following_poll;
 use crate::workload::kafka::log_history::LogHistory;
 use crate::workload::kafka::message::read_polled;
 use crate::workload::{FinalOperations, Request};
@@ -32,12 +34,19 @@ pub struct FinalPolls {
     highest: BTreeMap<String, i64>,
     /// When each worker started polling, and the logs that it hasn't finished. Each log maps to its highest offset.
     unread: IndexMap<usize, (Time, BTreeMap<String, i64>)>,
+    /// Precedes the restarts, if the run asks for it.
+    catch_up: Option<CatchUp>,
 }
 
 impl FinalPolls {
     /// Creates the final phase. `is_final` is set later, when the phase starts.
     pub fn new(is_final: Rc<Cell<bool>>) -> FinalPolls {
-        FinalPolls { is_final, highest: BTreeMap::new(), unread: IndexMap::default() }
+        FinalPolls {
+            is_final,
+            highest: BTreeMap::new(),
+            unread: IndexMap::default(),
+            catch_up: None,
+        }
     }
 }
 
@@ -45,6 +54,7 @@ impl FinalOperations for FinalPolls {
     fn begin(&mut self, main_phase: &History) {
         self.is_final.set(true);
         let history = LogHistory::read(main_phase);
+        self.catch_up = has_following_poll(main_phase).then(|| CatchUp::new(&history));
         let mut highest = vec![None; history.keys.len()];
         for operation in &history.operations {
             for (key, offset) in operation.highest_offsets() {
@@ -64,9 +74,20 @@ impl FinalOperations for FinalPolls {
         if self.highest.is_empty() {
             return None;
         }
+        let crash = Request { f: "crash", value: None };
         let Some(last) = last else {
-            return Some((Duration::ZERO, Request { f: "crash", value: None }));
+            return Some((Duration::ZERO, if self.catch_up.is_some() { poll() } else { crash }));
         };
+        if let Some(catch_up) = &mut self.catch_up
+            && last.f == "poll"
+            && !self.unread.contains_key(&worker)
+        {
+            return Some(if catch_up.continues_after(last) {
+                (LONGEST_GAP, poll())
+            } else {
+                (Duration::ZERO, crash)
+            });
+        }
         let (started, unread) =
             self.unread.entry(worker).or_insert_with(|| (last.time, self.highest.clone()));
         match last.f {

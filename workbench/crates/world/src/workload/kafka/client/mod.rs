@@ -1,5 +1,6 @@
 //! Generates the operations of the Kafka workload, in the same mix as Maelstrom.
 
+mod catch_up;
 mod final_polls;
 mod log_client;
 
@@ -14,6 +15,7 @@ use serde_json::{Value as Json, json};
 
 use self::final_polls::FinalPolls;
 use self::log_client::{LogClient, ReadFrom, poll};
+use super::consumers::following_poll;
 use crate::compact::IndexSet;
 use crate::record::history::History;
 use crate::time::Time;
@@ -95,7 +97,7 @@ impl LogSession {
     }
 }
 
-fn send(key: &str, message: u64) -> Request {
+pub(crate) fn send(key: &str, message: u64) -> Request {
     Request { f: "send", value: Some(json!([["send", key, message]])) }
 }
 
@@ -135,6 +137,7 @@ impl Session for LogSession {
                 })
             }
             "poll" if value.is_none_or(|value| *value == json!([["poll"]])) => Ok(poll()),
+            "poll" if value == following_poll().value.as_ref() => Ok(following_poll()),
             "poll" => {
                 Err("poll takes no value: a client polls the keys that it was assigned".into())
             }
