@@ -32,7 +32,7 @@ class Facts:
         self._print(printer, item)
         return [other for other in printer.unnamed if other != item]
 
-    def members(self, item: Item) -> list[Item]:
+    def members(self, item: Item, *, with_hidden: bool = False) -> list[Item]:
         """The public fields, variants and associated items of `item`, except in trait impls."""
         match item.inner if item.data else None:
             case {"variants": ids} | {"items": ids} | {"kind": {"tuple": ids}}:
@@ -42,8 +42,13 @@ class Facts:
             case _:
                 members = []
         for impl in self._impls[item]:
-            members += [] if impl.inner["trait"] else self.members(impl)
-        return members
+            if not impl.inner["trait"] and (with_hidden or not impl.is_hidden):
+                members += self.members(impl, with_hidden=with_hidden)
+        return [member for member in members if with_hidden or not member.is_hidden]
+
+    def associated_types(self, item: Item) -> list[Item]:
+        members = (member for impl in self._impls[item] for member in self.members(impl))
+        return [member for member in members if member.kind == "assoc_type"]
 
     def _print(self, printer: Printer, item: Item) -> list[str]:
         if not item.data:

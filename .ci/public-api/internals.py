@@ -19,14 +19,15 @@ def exposed_internals(record: list[Entry], crates: Crates, outer: Container[str]
     while pending:
         if (item := pending.pop()) not in reached and item.data and not item.is_hidden:
             reached.add(item)
-            pending += [*facts.members(item), *mentioned(crates, item, item.inner)]
+            pending += facts.members(item) + facts.associated_types(item)
+            pending += mentioned(crates, item, item.inner)
 
     released = {(entry.namespace, path): entry for entry in record for path in entry.paths}
     for (namespace, path), item in sorted(visible.items()):
         if item in reached or path.split("::")[0] in outer:
             continue
         if entry := released.get((namespace, path)):
-            names = {member.name for member in facts.members(item) if not member.is_hidden}
+            names = {member.name for member in facts.members(item)}
             new = names - {member_name(fact) for fact in entry.facts}
             yield from (f"{path}::{name}" for name in sorted(new))
         else:

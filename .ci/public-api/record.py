@@ -76,7 +76,8 @@ def describe(crates: Crates, released: list[Entry]) -> list[Entry]:
     for item, entry in entries.items():
         before = (earlier.get((entry.namespace, path)) for path in entry.paths)
         recorded = {subject(fact) for old in before if old for fact in old.facts}
-        hidden_members = {member.name for member in facts.members(item) if member.is_hidden}
+        hidden_members = {member.name for member in facts.members(item, with_hidden=True)}
+        hidden_members -= {member.name for member in facts.members(item)}
         for fact in facts.of(item):
             is_hidden = item in hidden or member_name(fact) in hidden_members
             if not is_hidden or subject(fact) in recorded:

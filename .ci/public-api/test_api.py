@@ -74,6 +74,9 @@ class ApiTest(unittest.TestCase):
 
     def test_a_new_inner_item_must_be_hidden_unless_the_outer_crate_reaches_it(self) -> None:
         items = """pub fn stray() {} #[doc(hidden)] pub fn hidden() {} pub struct Norm;
+            pub struct Opposite; #[doc(hidden)] impl Meters { pub fn square_yards() {} }
+            impl std::ops::Neg for plane::Point {
+                type Output = Opposite; fn neg(self) -> Opposite { Opposite } }
             impl Meters { pub fn feet() {} #[doc(hidden)] pub fn yards() {} } pub struct Meters"""
         method = "impl Point { pub fn norm() -> Option<crate::Norm> { None }"
         crates = build(self.workspace, ("pub struct Meters", items), ("impl Point {", method))

@@ -129,7 +129,8 @@ affected_packages() {
         # Other packages link to a stage's workload, or include it by path, because it is not part of the stage's library.
         :* | *:workbench/fuzz/* | *:*/workload.rs) echo "$all_packages" ;;
         known-bad:*) changed="$changed --invert $package" ;;
-        *:*/tests/* | workbench:*.md) echo "$package" ;;
+        workbench:*.md) echo workbench book-runs ;;
+        *:*/tests/*) echo "$package" ;;
         book-runs:*) echo book-runs book-puzzles ;;
         *) changed="$changed --invert $package" ;;
         esac
@@ -157,6 +158,7 @@ build_simulation() { (CARGO="${CARGO:-cargo} $many_servers" && export CARGO && m
 
 # Tests a report and the book's first page in a browser.
 test_first_pages() {
+    cargo build $many_servers --package workbench --features allocator
     for stage in $top_level_stages; do build_simulation "$stage"; done
     cargo_test browser-tests $unoptimised --test browser -- report::the_verdict start_here::
 }

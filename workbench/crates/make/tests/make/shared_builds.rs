@@ -42,7 +42,7 @@ fn assert_shared(library: &str, first: &str, later: &[&str]) {
 }
 
 #[test]
-#[ignore = "run by `.ci/step shared_builds`"]
+#[ignore = "depends on the layout of cargo's folder"]
 fn later_commands_reuse_the_first_run() {
     let first = "make run MODULE=broadcast-3c";
     let later = [
@@ -57,7 +57,7 @@ fn later_commands_reuse_the_first_run() {
 }
 
 #[test]
-#[ignore = "run by `.ci/step shared_builds`"]
+#[ignore = "depends on the layout of cargo's folder"]
 fn later_commands_reuse_the_first_simulation() {
     let later = [
         "make sweep MODULE=broadcast-3c",
