@@ -1,7 +1,6 @@
 //! The workbench's tests, in one executable to save linking. Tests of real processes are separate.
 
 mod any_bytes;
-mod architecture;
 mod capacity;
 mod checks;
 mod churn;

@@ -1,4 +1,4 @@
-//! Checks the module map in ARCHITECTURE.md: every module is on it, and imports only lower modules.
+//! Checks the module map in workbench/ARCHITECTURE.md: every module is on it, and imports only lower modules.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -11,12 +11,12 @@ const WORKLOAD_MODULES: [&str; 4] = ["results", "explain", "check", "client"];
 type Module = Vec<String>;
 
 fn folder(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(name)
+    Path::new(env!("CARGO_WORKSPACE_DIR")).join("workbench").join(name)
 }
 
 /// Each crate's folder and its modules, in the map's order.
 fn map() -> impl Iterator<Item = (&'static str, Vec<&'static str>)> {
-    let page = include_str!("../ARCHITECTURE.md");
+    let page = include_str!("../../../../workbench/ARCHITECTURE.md");
     let map = page.split("```text\n").nth(1).and_then(|rest| rest.split("```").next());
     map.expect("a map").split("\n\n").map(|part| {
         let mut names = part.lines().filter_map(|line| line.split_whitespace().next());
@@ -141,7 +141,7 @@ fn every_large_workload_has_the_same_modules() {
 
 /// The top-level paths that `compat` gives the workbench.
 fn old_paths() -> Vec<&'static str> {
-    let front_page = include_str!("../src/lib.rs");
+    let front_page = include_str!("../../../../workbench/src/lib.rs");
     let list = front_page.split("pub use compat::{").nth(1).and_then(|rest| rest.split('}').next());
     let names = list.expect("a list").split(',').map(str::trim);
     // `simulate` is also a function of today's API.
