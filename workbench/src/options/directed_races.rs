@@ -1,7 +1,10 @@
 //! Decides which seeds run a *directed race*, and with which settings. `world::plan::races::DirectedRace` plans them.
 //!
-//! Unlike a general race, a directed race brings its own faults, and keeps the challenge's checks and recovery time.
+//! Unlike a general race, a directed race brings its own faults, and keeps the challenge's checks.
 
+use std::time::Duration;
+
+use world::plan::RECOVERY;
 use world::plan::races::DirectedRace::{self, *};
 use world::workload::WorkloadKind::{Echo, Kafka, TxnRwRegister};
 
@@ -13,6 +16,9 @@ const PERIOD: u64 = 5;
 
 /// The flags that a directed race would override.
 const REPLACED: [&str; 4] = ["rate", "time_limit", "nemesis_interval", "reset-nemesis"];
+
+/// The final reads come this long after `--max-staleness` has passed.
+const STALENESS_MARGIN: Duration = Duration::from_millis(200);
 
 impl Options {
     pub(crate) fn is_directed_race(&self) -> bool {
@@ -37,17 +43,24 @@ impl Options {
     pub(super) fn obstacle_to_directed(&self, race: DirectedRace) -> Option<String> {
         let missing = match (race, self.built_in_workload()) {
             (LaggingConsumers, Some(Kafka)) | (UnusualValues, Some(Echo | TxnRwRegister)) => None,
-            (LaggingConsumers, _) => Some("the workload kafka"),
-            (UnusualValues, _) => Some("the workload echo or txn-rw-register"),
-            _ => (self.nodes.count() < 2).then_some("two nodes"),
+            (LaggingConsumers, _) => Some("it needs the workload kafka"),
+            (UnusualValues, _) => Some("it needs the workload echo or txn-rw-register"),
+            _ => (self.nodes.count() < 2).then_some("there is only one node"),
         };
-        missing.map(|what| format!("it needs {what}")).or_else(|| self.fixed_flag(&REPLACED))
+        missing.map(str::to_owned).or_else(|| self.fixed_flag(&REPLACED))
     }
 
     pub(super) fn draw_directed_race(&mut self, race: DirectedRace, seed: u64) {
         // The race plans its own requests and faults.
         (self.time_limit, self.rate, self.nemesis_interval) = (race.time_limit(seed), 0.0, None);
         self.remove_cost_limits();
+        // Nothing is read between the heal and the final reads, so those reads must test a limit on staleness.
+        if let (QuietPartition | StretchedPartition, Some(millis)) =
+            (race, self.workload_options.max_staleness)
+        {
+            let deadline = Duration::from_millis(millis) + STALENESS_MARGIN;
+            self.added_mut().recovery_time.get_or_insert(deadline.min(RECOVERY));
+        }
         let (nodes, added) = (self.nodes.count(), self.added_mut());
         added.initial_members = added.initial_members.map(|_| nodes);
         added.directed_race = Some(race);

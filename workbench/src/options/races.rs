@@ -155,8 +155,10 @@ impl Options {
         skipped.dedup();
         let notes = skipped.chunk_by(|(_, one), (_, other)| one == other).map(|races| {
             let names = joined(races.iter().map(|(name, _)| format!("\"{name}\"")), "and");
-            let subject = if races.len() == 1 { names } else { format!("each of {names}") };
-            format!("--races: {subject} is skipped, because {}", races[0].1)
+            match races {
+                [(_, why)] => format!("--races: {names} is skipped, because {why}"),
+                _ => format!("--races: {names} are skipped, each because {}", races[0].1),
+            }
         });
         notes.collect()
     }

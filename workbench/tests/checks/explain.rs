@@ -159,7 +159,10 @@ fn the_first_and_last_of_many_copies_are_shown() {
             // n2's second attempt is not among the retained copies, so it isn't mentioned.
             "n2 -> n1 at 0.100 s, lost by the network at 0.100 s",
             "49 more copies to n1 in between",
-            "n0 -> n1 at 5.100 s, lost by the network at 5.100 s; never sent again",
+            "n0 -> n1 at 5.100 s, lost by the network at 5.100 s; its last attempt in this",
+            "run",
+            "n0's last 5 attempts to reach n1 were 0.100 s, 0.100 s, 0.100 s and 0.100 s",
+            "apart, and the read came 24.900 s later",
         ]
     );
 }
@@ -188,9 +191,12 @@ fn a_node_that_retries_is_not_said_to_have_given_up() {
         explanation_lines(&missing_from_n1(), &journal)[1..],
         [
             "n0 -> n1 at 1.000 s, lost by the network at 4.000 s",
-            "n0 -> n1 at 2.000 s, lost by the network at 4.000 s; never sent again",
+            "n0 -> n1 at 2.000 s, lost by the network at 4.000 s; its last attempt in this",
+            "run",
             "n0 -> n1 at 2.000 s, duplicated by the network, lost by the network at 4.000",
-            "s; never sent again",
+            "s; its last attempt in this run",
+            "n0's last 2 attempts to reach n1 were 1.000 s apart, and the read came 28.000",
+            "s later",
         ]
     );
 }

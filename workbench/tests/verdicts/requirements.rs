@@ -74,12 +74,7 @@ fn found_by_races() -> Vec<Requirement> {
         ("broadcast-3c", "A partition may last for minutes", gives_up(), lost),
         ("broadcast-3d", "Everything that", sends_once(), "incomplete"),
         ("broadcast-3e", "Everything that", sends_once(), "incomplete"),
-        (
-            "kafka-5a",
-            "from wherever it stands",
-            Program::of::<InMemory<HidesTheLast>>(),
-            "stuck-consumer",
-        ),
+        ("kafka-5a", "from any offset", Program::of::<InMemory<HidesTheLast>>(), "stuck-consumer"),
     ];
     rows.map(|(challenge, sentence, node, findings)| Requirement {
         challenge,
@@ -182,13 +177,13 @@ fn all() -> Vec<Requirement> {
         challenge,
         "each message has one offset",
         Program::of::<InMemory<StoresTwice>>(),
-        "duplicate",
+        "duplicate, int-nonmonotonic-poll, int-poll-skip, poll-skip",
     );
     add(
         challenge,
         "in offset order",
         Program::of::<InMemory<NewestFirst>>(),
-        "int-nonmonotonic-poll",
+        "int-nonmonotonic-poll, poll-skip",
     );
     add(challenge, "Every acknowledged message can be read", keeps, "unseen");
 
@@ -201,8 +196,11 @@ fn all() -> Vec<Requirement> {
     let keeps = Program::of::<Leaders<ReportsTimeout>>();
     add("kafka-5b", "also at the other node", keeps, "forgotten-commit");
 
-    let rejects_some = changes::<Lists<Compares>>("send_ok", an_error_now_and_then);
-    add("kafka-5b", "Everything that", rejects_some, "G1a, failures");
+    let rejects_some = answering(Program::of::<Lists<Compares>>(), |_, request| {
+        (request["type"] == "send" && request["msg"] == 5)
+            .then(|| json!({"type": "error", "code": 11}))
+    });
+    add("kafka-5b", "Everything that", rejects_some, "failures");
     add(
         "kafka-5c",
         "Everything that",

@@ -104,8 +104,8 @@ fn a_slow_storm_is_stopped_by_the_total_number_of_messages() {
 
 #[test]
 fn a_mostly_idle_run_may_send_as_much_as_a_run_with_one_operation_per_second() {
-    let flags = "-w broadcast --node-count 2 --time-limit 400 --rate 0.5 --latency 1";
-    assert_is_storm(&error::<Parrot>(flags), "more than 364000 in all");
+    let flags = "-w broadcast --node-count 2 --time-limit 100 --rate 0.5 --latency 1";
+    assert_is_storm(&error::<Parrot>(flags), "more than 316000 in all");
 }
 
 #[test]

@@ -58,11 +58,17 @@ fn every_challenge_with_convergence_has_partitions_that_outlast_its_requests() {
 }
 
 #[test]
+fn the_final_reads_after_a_quiet_partition_test_the_limit_on_staleness() {
+    assert!(scenario(&options("txn-6b", ""), 4).contains("recovery-time = 2.2\n"));
+    assert!(!scenario(&options("broadcast-3c", ""), 4).contains("recovery-time"));
+}
+
+#[test]
 fn a_race_that_cannot_run_gets_a_note() {
     for (challenge, more, note) in [
         ("broadcast-3c", "--rate 1", "--rate is fixed"),
         ("broadcast-3c", "--reset-nemesis", "--nemesis is fixed"),
-        ("broadcast-3d", "--node-count 1", "needs two nodes"),
+        ("broadcast-3d", "--node-count 1", "only one node"),
         ("broadcast-3d", "--max-latency 900", "has to check a limit"),
         ("broadcast-3b", "--races lagging-consumers", "needs the workload kafka"),
     ] {

@@ -33,6 +33,7 @@ pub fn add(table: &mut Table) {
     table.wrong("replicates nothing", node(&[Alone]));
     table.wrong("sends once", node(&[Tries(1)]));
     table.wrong("gives up after five tries", node(&[Tries(5)]));
+    table.wrong("gives up after a hundred attempts", node(&[Tries(100)]));
     table.wrong("waits for the other node in the handler", node(&[InTheHandler]));
     table.wrong("keeps what arrives last", node(&[RETRIES, LastWins]));
     table.wrong("each node counts versions by itself", node(&[RETRIES, CountsAlone]));

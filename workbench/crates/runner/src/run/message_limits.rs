@@ -75,7 +75,7 @@ impl MessageLimits {
     /// Raises the limit for a main phase of minutes, so that nodes may gossip as often as in a short run.
     pub(crate) fn lasting(self, main_phase: Duration) -> MessageLimits {
         const SHORT_RUN: Duration = Duration::from_secs(120);
-        const PER_SECOND: u64 = 30_000;
+        const PER_SECOND: u64 = 10_000;
         let more = main_phase.saturating_sub(SHORT_RUN).as_secs().saturating_mul(PER_SECOND);
         MessageLimits { max_in_total: self.max_in_total.saturating_add(more), ..self }
     }
@@ -172,6 +172,12 @@ mod tests {
 
     fn limits(nodes: usize, workers: u64, operations: u64) -> MessageLimits {
         MessageLimits::new(&NodeNames::numbered(nodes), workers, operations)
+    }
+
+    #[test]
+    fn a_run_of_minutes_may_send_more() {
+        let limit = |seconds| limits(2, 2, 0).lasting(Duration::from_secs(seconds)).max_in_total;
+        assert_eq!([20, 120, 150].map(limit), [300_000, 300_000, 600_000]);
     }
 
     #[test]

@@ -43,7 +43,7 @@ const QUIET: Duration = Duration::from_secs(10);
 pub enum DirectedRace {
     /// A partition outlasts the last request by ten seconds. Finds nodes that need a later write to repair a loss.
     QuietPartition,
-    /// The same for several minutes. Finds nodes that give up, or whose backoff has no cap.
+    /// The same for several minutes. Finds nodes that give up, or whose exponential backoff has no cap.
     StretchedPartition,
     /// Partitions start and heal during the requests, even if the challenge has none.
     RandomPartitions,
@@ -92,9 +92,9 @@ impl DirectedRace {
         match self {
             DirectedRace::RandomPartitions => {
                 let draw = Draw {
-                    rate: 20.0,
+                    rate: 100.0,
                     time_limit,
-                    nemesis_interval: Some(time_limit / 4),
+                    nemesis_interval: Some(time_limit / 2),
                     ..draw.clone()
                 };
                 return Plan::drawn(draw, seed).to_scenario(session);
@@ -153,7 +153,8 @@ impl Script<'_> {
     /// node misses only the last message.
     fn lagging_consumers(&mut self) {
         const KEYS: [&str; 6] = ["0", "1", "2", "3", "4", "5"];
-        let sends = &self.times()[1..];
+        let gap = if self.rng.random_ratio(1, 3) { GAP / 5 } else { GAP };
+        let sends = &self.times(gap)[1..];
         for worker in 0..self.draw.workers {
             let consumer = Assignment::Turn(worker);
             self.add(Time::ZERO, consumer, Request { f: "assign", value: Some(json!(KEYS)) });
@@ -162,7 +163,7 @@ impl Script<'_> {
             } else {
                 self.rng.random_range(2..sends.len())
             };
-            self.add(sends[sends.len() - missed - 1] + GAP / 2, consumer, following_poll());
+            self.add(sends[sends.len() - missed - 1] + gap / 2, consumer, following_poll());
         }
         for (message, &at) in (1..).zip(sends) {
             // Each log is about half as long as the one before it.
@@ -173,7 +174,7 @@ impl Script<'_> {
     }
 
     fn unusual_values(&mut self) {
-        for (turn, at) in self.times().into_iter().enumerate() {
+        for (turn, at) in self.times(GAP).into_iter().enumerate() {
             let Request { f, value } = self.session.next(at, &mut self.rng);
             let value = if f == "echo" { Some(payload(turn)) } else { value.map(counting_down) };
             self.add(at, Assignment::Node(turn % self.draw.nodes.count()), Request { f, value });
@@ -181,8 +182,8 @@ impl Script<'_> {
     }
 
     /// The times of requests that fill the main phase.
-    fn times(&self) -> Vec<Time> {
-        (0..).map(|turn| Time::ZERO + GAP * turn).take_while(|at| *at < self.end).collect()
+    fn times(&self, gap: Duration) -> Vec<Time> {
+        (0..).map(|turn| Time::ZERO + gap * turn).take_while(|at| *at < self.end).collect()
     }
 
     /// Sends the workload's next request to `node`.
@@ -201,12 +202,13 @@ impl Script<'_> {
 
 /// A payload for an echo. It is never `null`, which a scenario can't express.
 fn payload(turn: usize) -> Json {
-    match turn % 6 {
+    match turn % 7 {
         0 => json!(turn),
         1 => json!(false),
         2 => json!([turn, "two", []]),
         3 => json!({"turn": turn}),
         4 => json!(""),
+        5 => json!(-1.5),
         _ => json!("a \"quoted\" word,\nand a café"),
     }
 }

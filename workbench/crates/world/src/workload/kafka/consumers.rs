@@ -1,4 +1,4 @@
-//! A consumer must reach the end of each log from wherever it stands.
+//! A consumer must reach the end of each log from any offset.
 //!
 //! Maelstrom's final polls all start at offset 0, and any other poll may be empty. So it passes a node that returns
 //! nothing for some offsets. If a run has a [`following_poll`], the consumers first continue from their own positions

@@ -139,7 +139,7 @@ impl Session for LogSession {
             "poll" if value.is_none_or(|value| *value == json!([["poll"]])) => Ok(poll()),
             "poll" if value == following_poll().value.as_ref() => Ok(following_poll()),
             "poll" => {
-                Err("poll takes no value: a client polls the keys that it was assigned".into())
+                Err(r#"poll takes no value, or [["poll", "follow"]]: a client polls the keys that it was assigned"#.into())
             }
             "assign" => {
                 let keys = value
