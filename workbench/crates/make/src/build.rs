@@ -164,7 +164,7 @@ pub fn update_lock() -> Result<(), MakeError> {
 
 /// The command that runs cargo, taken from the variable `CARGO` if it is set. A value such as `cargo +nightly` is split
 /// into words. The path of an existing file is not split, because it may contain spaces.
-fn cargo() -> Command {
+pub(crate) fn cargo() -> Command {
     let cargo = std::env::var("CARGO").unwrap_or_default();
     if Path::new(&cargo).is_file() {
         return Command::new(cargo);

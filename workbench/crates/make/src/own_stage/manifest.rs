@@ -55,13 +55,14 @@ impl Manifest {
         self.0.remove("bench");
     }
 
-    /// Adds tokio to the dependencies, because a server needs it as soon as it waits for anything.
-    pub fn add_tokio(&mut self) {
-        if let Some(dependencies) = self.table("dependencies").and_then(Item::as_table_like_mut) {
-            let mut tokio = InlineTable::from_iter([("workspace", true)]);
-            tokio.set_dotted(true);
-            dependencies.entry("tokio").or_insert(value(tokio));
-        }
+    /// Adds one of the workspace's dependencies to a table, unless it is there already. Returns whether it was added.
+    pub fn add_dependency(&mut self, table: &str, name: &str) -> bool {
+        let table = self.table(table).and_then(Item::as_table_like_mut);
+        let Some(table) = table.filter(|table| !table.contains_key(name)) else { return false };
+        let mut dependency = InlineTable::from_iter([("workspace", true)]);
+        dependency.set_dotted(true);
+        table.insert(name, value(dependency));
+        true
     }
 
     /// Sets the `flags` key in the stage's metadata. For example, the arguments `echo` and `--rate 5` give

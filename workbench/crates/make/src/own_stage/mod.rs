@@ -8,6 +8,7 @@ mod new;
 mod packages;
 mod remove;
 mod replaced;
+mod rule_tests;
 
 pub use copies::rename_copies;
 pub use name::crate_name;
@@ -15,3 +16,5 @@ pub use new::{NewStage, workload_code};
 pub(crate) use new::{files, rename};
 pub use remove::remove;
 pub use replaced::touch_replaced_files;
+#[doc(hidden)]
+pub use rule_tests::{CHALLENGE_VARIABLE, add_rule_tests, rule_test_command};

@@ -7,13 +7,14 @@ use std::path::{Path, PathBuf};
 use super::manifest::Manifest;
 use super::modified;
 use super::name::{crate_name, rejection};
+use super::rule_tests::{RULE_TESTS, add_rule_tests, has_rule_tests};
 use crate::error::{MakeError, reject};
 use crate::workspace::{
     CHALLENGE_TEST, PACKAGE_PREFIX, STARTER, Solution, StageCrate, WORKLOAD_FILE, Workspace,
     challenges_file,
 };
 
-/// The folders that are copied. Tests and benchmarks are omitted, because they are specific to the original stage.
+/// The folders that are copied. Benchmarks and most tests are omitted, because they are specific to the original stage.
 const COPIED_FOLDERS: [&str; 2] = ["src", "examples"];
 
 /// A stage to create.
@@ -115,12 +116,16 @@ impl NewStage<'_> {
             }
             _ => String::new(),
         };
+        let tests = match has_rule_tests(workspace.root(), &workspace.stage_crate(name)) {
+            true => "tests: the chapter's rules, and the challenge",
+            false => "test: the challenge",
+        };
         format!(
             "{name}/ {start}. Next:\n  \
              make watch MODULE={name}\n      Check it against the {challenge} challenge after every save.\n  \
              edit {name}/src/lib.rs\n      The server.\n\
              {diff}  \
-             make test MODULE={name}\n      Run its test: the challenge, with a hundred seeds.\n\
+             make test MODULE={name}\n      Run its {tests}, with a hundred seeds.\n\
              Its challenge is set in {name}/Cargo.toml.\n"
         )
     }
@@ -154,7 +159,11 @@ impl NewStage<'_> {
             copy(stage, Path::new(WORKLOAD_FILE))?;
         }
         write(&target.join("Cargo.toml"), &self.manifest(root, &original, solution)?)?;
-        write(&target.join(CHALLENGE_TEST), &test(name, &target))
+        write(&target.join(CHALLENGE_TEST), &test(name, &target))?;
+        if has_rule_tests(root, &original) {
+            copy(&original, Path::new(RULE_TESTS))?;
+        }
+        add_rule_tests(root, name, self.challenge)
     }
 
     fn manifest(
@@ -167,7 +176,8 @@ impl NewStage<'_> {
         let origin = self.from.map(|from| format!(", copied from {from}")).unwrap_or_default();
         manifest.rename(&original.package, self.name, &format!("Your own stage{origin}."));
         manifest.remove_benches();
-        manifest.add_tokio();
+        // A server needs tokio as soon as it waits for anything.
+        manifest.add_dependency("dependencies", "tokio");
         // A solution may add flags to its challenge. Omit those flags if the user chose a different challenge.
         let faced = solution.filter(|solution| {
             self.challenge.strip_prefix(PACKAGE_PREFIX).unwrap_or(self.challenge)

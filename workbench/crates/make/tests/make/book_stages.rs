@@ -229,3 +229,44 @@ fn a_readers_stage_keeps_its_challenge_if_we_add_a_challenge_that_has_no_stage()
     assert_eq!(folder.read("workbench/challenges.mk"), challenges, "our lines stay");
     assert_eq!(flags(&folder, "mine"), "-w lin-kv --strict");
 }
+
+/// A workspace in which only `better-counter` has rule tests.
+fn with_rule_tests() -> Folder {
+    let folder = with_counters(Folder::new());
+    folder.copy("workbench/starter");
+    let manifest = "book/stages/better-counter/Cargo.toml";
+    let library = "\n[dev-dependencies]\nbook-rules.workspace = true\n";
+    folder.write(manifest, &(folder.read(manifest) + library));
+    folder.write("book/stages/better-counter/tests/rules.rs", "use stage_better_counter::Server;");
+    folder
+}
+
+#[test]
+fn a_new_stage_gets_the_rule_tests_of_its_challenge_from_any_start() {
+    let folder = with_rule_tests();
+    folder.does("make new MODULE=earlier FROM=counter");
+    assert!(!folder.path("earlier/tests/rules.rs").exists());
+    for (name, from) in [
+        ("empty", ""),
+        ("ours", " FROM=better-counter"),
+        ("own", " FROM=earlier"),
+        ("later", " FROM=own"),
+    ] {
+        let output = folder.does(&format!("make new MODULE={name} CHALLENGE=better-counter{from}"));
+        assert_contains(&output, "the chapter's rules");
+        assert_eq!(folder.read(&format!("{name}/tests/rules.rs")), format!("use {name}::Server;"));
+        assert_contains(
+            &folder.read(&format!("{name}/Cargo.toml")),
+            "\nbook-rules.workspace = true\n",
+        );
+    }
+}
+
+#[test]
+fn deleted_rule_tests_do_not_return_in_a_copy() {
+    let folder = with_rule_tests();
+    folder.does("make new MODULE=mine CHALLENGE=better-counter");
+    std::fs::remove_file(folder.path("mine/tests/rules.rs")).unwrap();
+    folder.does("make new MODULE=later FROM=mine CHALLENGE=better-counter");
+    assert!(!folder.path("later/tests/rules.rs").exists());
+}

@@ -1,0 +1,51 @@
+//! A stage's *rule tests*: a test program that checks the rules of a chapter. The book supplies its contents.
+
+use std::path::Path;
+use std::process::Command;
+
+use super::manifest::Manifest;
+use super::name::crate_name;
+use super::new::{read, rename, write};
+use crate::build::cargo;
+use crate::error::MakeError;
+use crate::workspace::StageCrate;
+
+pub(super) const RULE_TESTS: &str = "tests/rules.rs";
+
+/// The library that the tests call.
+const LIBRARY: &str = "book-rules";
+
+/// The environment variable that tells the tests which challenge the stage faces.
+#[doc(hidden)]
+pub const CHALLENGE_VARIABLE: &str = "WORKBENCH_RULES_OF";
+
+pub(super) fn has_rule_tests(root: &Path, stage: &StageCrate) -> bool {
+    root.join(&stage.folder).join(RULE_TESTS).is_file()
+}
+
+/// Gives a user's stage the rule tests of a challenge, if it has any. A stage that has the library but not the tests
+/// has opted out, and stays as it is.
+#[doc(hidden)]
+pub fn add_rule_tests(root: &Path, stage: &str, challenge: &str) -> Result<(), MakeError> {
+    let [stage, supplier] = [stage, challenge].map(|name| StageCrate::find(root, name));
+    if has_rule_tests(root, &stage) || !has_rule_tests(root, &supplier) {
+        return Ok(());
+    }
+    let mut manifest = Manifest::read(&root.join(stage.manifest()))?;
+    if !manifest.add_dependency("dev-dependencies", LIBRARY) {
+        return Ok(());
+    }
+    let tests = read(&root.join(&supplier.folder).join(RULE_TESTS))?;
+    let tests = rename(&tests, &crate_name(&supplier.package), &crate_name(&stage.package));
+    write(&root.join(&stage.folder).join(RULE_TESTS), &tests)?;
+    write(&root.join(stage.manifest()), &manifest.to_string())
+}
+
+/// The cargo command that tests a stage against the rules of a challenge, or `None` if the stage has no rule tests.
+#[doc(hidden)]
+pub fn rule_test_command(root: &Path, stage: &StageCrate, challenge: &str) -> Option<Command> {
+    let mut command = cargo();
+    command.args(["test", "--quiet", "--package", &stage.package, "--test", "rules"]);
+    command.env(CHALLENGE_VARIABLE, challenge).env("RUST_TEST_NOCAPTURE", "1");
+    has_rule_tests(root, stage).then_some(command)
+}
