@@ -1,0 +1,37 @@
+//! Raft: retries and deduplication.
+
+use crate::cluster::Cluster;
+use crate::rule::{Rule, assume, require, rules};
+
+pub const RULES: &[Rule] = rules![
+    a_lost_transaction_is_retried: "raft-dedup, rule 4",
+    a_node_without_a_leader_backs_off_and_retries: "raft-dedup, rule 4",
+];
+
+fn a_lost_transaction_is_retried(cluster: &mut Cluster) {
+    start_with_forwarding(cluster);
+    let request = cluster.submit_for("n1", "n0");
+    cluster.lose("n1", "n0");
+    let why = "The transaction doesn't succeed, although only its first attempt was lost.";
+    require(cluster.succeeds_without_faults(request), why);
+}
+
+fn a_node_without_a_leader_backs_off_and_retries(cluster: &mut Cluster) {
+    start_with_forwarding(cluster);
+    cluster.restart("n1");
+    let request = cluster.submit("n1", 1);
+    cluster.replicate("n0", &["n1", "n2"]);
+    let why =
+        "The transaction doesn't succeed, although n1 knew the leader before any backoff ended.";
+    require(cluster.succeeds_without_faults(request), why);
+}
+
+/// Starts three nodes, and checks that n1 forwards transactions to its leader, n0.
+pub fn start_with_forwarding(cluster: &mut Cluster) {
+    cluster.start_with_leader(3);
+    cluster.summarise("n1 forwards a transaction, which succeeds.", |cluster| {
+        let request = cluster.submit("n1", 1);
+        assume(cluster.succeeds_without_faults(request), "n1 doesn't forward transactions.");
+        cluster.replicate("n0", &["n1", "n2"]);
+    });
+}

@@ -1,0 +1,119 @@
+//! Raft: leader election. A follower sends nothing unasked, so a message from it means that it has started an election.
+
+use common::Message;
+
+use crate::cluster::{Cluster, MOMENT, PATIENCE};
+use crate::rule::{Rule, assume, require, rules};
+
+pub const RULES: &[Rule] = rules![
+    a_leader_keeps_sending_heartbeats: "raft-election, rule 5",
+    a_heartbeat_resets_the_timer: "raft-election, rule 6",
+    granting_a_vote_resets_the_timer: "raft-election, rule 3",
+    a_vote_request_from_an_earlier_term_is_rejected: "raft-election, rule 1",
+    a_heartbeat_from_an_earlier_term_is_rejected: "raft-election, rule 1",
+    a_later_term_in_a_reply_deposes_the_leader: "raft-election, rule 1",
+    a_restarted_voter_elects_no_second_leader: "raft-election, rule 3",
+];
+
+/// Together, this many moments are longer than an election timeout.
+const MOMENTS: usize = 55;
+
+fn a_leader_keeps_sending_heartbeats(cluster: &mut Cluster) {
+    cluster.start_raft(3);
+    cluster.elect("n0", &["n1", "n2"]);
+    for _ in 0..5 {
+        cluster.exchange("n0", &["n1", "n2"]);
+        require(
+            cluster.wins("n0") == 1,
+            "n0 has started another election, although it was the leader.",
+        );
+        for follower in ["n1", "n2"] {
+            let why = format!("n0's clock runs, but it sends nothing more to {follower}.");
+            require(cluster.contacts("n0", follower), &why);
+        }
+    }
+}
+
+fn a_heartbeat_resets_the_timer(cluster: &mut Cluster) {
+    cluster.start_with_leader(3);
+    let campaigns =
+        cluster.summarise("n1's clock runs, and heartbeats keep arriving.", |cluster| {
+            (0..MOMENTS).any(|_| {
+                cluster.replicate("n0", &["n1", "n2"]);
+                cluster.sends_within("n1", MOMENT)
+            })
+        });
+    require(!campaigns, "n1 starts an election less than 0.1 s after a heartbeat.");
+}
+
+fn granting_a_vote_resets_the_timer(cluster: &mut Cluster) {
+    cluster.start_raft(3);
+    cluster.elect("n0", &["n1"]);
+    let summary = "n1's clock runs. n0 keeps restarting, and wins n1's vote each time.";
+    let campaigns = cluster.summarise(summary, |cluster| {
+        (0..MOMENTS).any(|_| {
+            cluster.restart("n0");
+            assume(cluster.campaign("n0", &["n1"]).is_some(), "n1 doesn't vote for n0 again.");
+            cluster.sends_within("n1", MOMENT)
+        })
+    });
+    require(!campaigns, "n1 starts an election less than 0.1 s after granting a vote.");
+}
+
+/// n4 learns of the later term from a heartbeat, so it still has a vote to give.
+fn a_vote_request_from_an_earlier_term_is_rejected(cluster: &mut Cluster) {
+    cluster.start_raft(5);
+    let mut old_requests = cluster.elect("n0", &["n1", "n2"]);
+    old_requests.retain(|request| request.dest == "n4");
+    assume(!old_requests.is_empty(), "n0 doesn't ask n4 for its vote.");
+    cluster.note("n0's request for n4's vote is delayed.");
+    cluster.elect("n1", &["n2", "n3"]);
+    cluster.replicate("n1", &["n2", "n3", "n4"]);
+    require_rejection(cluster, "n4", &old_requests);
+}
+
+fn a_heartbeat_from_an_earlier_term_is_rejected(cluster: &mut Cluster) {
+    cluster.start_with_leader(3);
+    assume(cluster.contacts("n0", "n2"), "n0 sends no heartbeats.");
+    let old_heartbeat = cluster.delay("n0", "n2");
+    cluster.elect("n1", &["n2"]);
+    cluster.replicate("n1", &["n2"]);
+    require_rejection(cluster, "n2", &old_heartbeat);
+}
+
+/// A node that accepts a request resets its timer. So if it rejects every copy, its timer eventually expires.
+pub fn require_rejection(cluster: &mut Cluster, node: &str, old_requests: &[Message]) {
+    cluster.deliver(old_requests);
+    let summary = format!("{node}'s clock runs, and copies of that request keep arriving.");
+    let campaigns = cluster.summarise(&summary, |cluster| {
+        (0..2 * MOMENTS).any(|_| {
+            cluster.deliver(old_requests);
+            cluster.sends_within(node, MOMENT)
+        })
+    });
+    let has_timer = campaigns || cluster.sends_within(node, PATIENCE);
+    assume(has_timer, &format!("{node} never starts an election."));
+    require(
+        campaigns,
+        &format!("The request is from an earlier term, but it resets {node}'s timer."),
+    );
+}
+
+/// Only a node that has stepped down can be elected again.
+fn a_later_term_in_a_reply_deposes_the_leader(cluster: &mut Cluster) {
+    cluster.start_with_leader(3);
+    cluster.elect("n1", &["n2"]);
+    let has_stepped_down = cluster.can_win("n0", &["n2"]);
+    // Check that nothing else keeps n0 from winning.
+    cluster.restart("n0");
+    cluster.elect("n0", &["n2"]);
+    require(has_stepped_down, "n2's replies should have deposed n0, but only the restart did.");
+}
+
+/// If n1 forgets its vote, n0 and n2 claim the same term.
+fn a_restarted_voter_elects_no_second_leader(cluster: &mut Cluster) {
+    cluster.start_raft(3);
+    cluster.elect("n0", &["n1"]);
+    cluster.restart("n1");
+    cluster.elect("n2", &["n1"]);
+}

@@ -1,0 +1,24 @@
+//! Raft: membership change.
+
+use crate::cluster::Cluster;
+use crate::rule::{Rule, assume, require, rules};
+
+pub const RULES: &[Rule] = rules![
+    a_new_leader_commits_inherited_entries_without_a_client: "raft-membership, rule 6",
+];
+
+/// The inherited entry is a transaction here, but a configuration would be stuck in the same way.
+fn a_new_leader_commits_inherited_entries_without_a_client(cluster: &mut Cluster) {
+    cluster.start_with_leader(3);
+    cluster.commit("n0", &["n1", "n2"]);
+    let applied = cluster.applied_entries();
+    assume(applied > 0, "No node claims \"term of entry N\".");
+    cluster.submit_for("n0", "n1");
+    cluster.relay("n0", "n1");
+    cluster.elect("n1", &["n2"]);
+    for _ in 0..5 {
+        cluster.replicate("n1", &["n2"]);
+    }
+    let why = "No node applies the second transaction. Has n1 appended a no-op entry?";
+    require(cluster.applied_entries() > applied, why);
+}

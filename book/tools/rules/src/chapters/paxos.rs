@@ -1,0 +1,57 @@
+//! CASPaxos. A proposer counts itself, so with three nodes, each phase is a round trip to one peer.
+
+use common::Message;
+use serde_json::json;
+
+use crate::cluster::{Cluster, RequestId};
+use crate::rule::{Rule, assume, require, rules};
+
+pub const RULES: &[Rule] = rules![
+    a_promise_holds_even_after_a_restart: "paxos, the acceptor",
+    accepting_a_ballot_also_promises_it: "paxos, the acceptor",
+];
+
+fn a_promise_holds_even_after_a_restart(cluster: &mut Cluster) {
+    let (first, old_accept) = interrupt_a_cas(cluster);
+    let second = cluster.request("n1", json!({"type": "cas", "key": 0, "from": 0, "to": 2}));
+    cluster.round_trip("n1", "n2");
+    cluster.restart("n2");
+    cluster.deliver(&old_accept);
+    cluster.relay("n2", "n0");
+    cluster.exchange("n1", &["n2"]);
+    assume(cluster.has_succeeded(second), "n1's cas doesn't succeed.");
+    require(!cluster.has_succeeded(first), "Both cas operations succeed, but only one can find 0.");
+}
+
+/// n2 accepts n1's ballot without having seen its `prepare`, and must then reject n0's lower ballot.
+fn accepting_a_ballot_also_promises_it(cluster: &mut Cluster) {
+    let (_, old_accept) = interrupt_a_cas(cluster);
+    let cas = cluster.request("n1", json!({"type": "cas", "key": 0, "from": 1, "to": 2}));
+    cluster.lose("n1", "n2");
+    cluster.round_trip("n1", "n0");
+    cluster.round_trip("n1", "n2");
+    assume(cluster.has_succeeded(cas), "n1's cas doesn't succeed.");
+    cluster.deliver(&old_accept);
+    let read = cluster.request("n0", json!({"type": "read", "key": 0}));
+    cluster.exchange("n0", &["n2"]);
+    assume(cluster.has_succeeded(read), "n0's read doesn't succeed.");
+    let is_current = cluster.result(read).is_some_and(|reply| reply["value"] == 2);
+    require(is_current, "The cas from 1 to 2 has succeeded, but the read doesn't return 2.");
+}
+
+/// Starts a cas from 0 to 1, which only n0 accepts. Returns the request, and the delayed `accept` for n2.
+fn interrupt_a_cas(cluster: &mut Cluster) -> (RequestId, Vec<Message>) {
+    cluster.start(3);
+    let write = cluster.request("n1", json!({"type": "write", "key": 0, "value": 0}));
+    cluster.exchange("n1", &["n0", "n2"]);
+    assume(cluster.has_succeeded(write), "A write doesn't succeed while the clocks are stopped.");
+    // If n0 counts its own ballots, this read lets it catch up with n1's.
+    cluster.request("n0", json!({"type": "read", "key": 0}));
+    cluster.exchange("n0", &["n1", "n2"]);
+
+    let cas = cluster.request("n0", json!({"type": "cas", "key": 0, "from": 0, "to": 1}));
+    cluster.lose("n0", "n2");
+    cluster.round_trip("n0", "n1");
+    cluster.lose("n0", "n1");
+    (cas, cluster.delay("n0", "n2"))
+}

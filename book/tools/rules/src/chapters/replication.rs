@@ -1,0 +1,123 @@
+//! Raft: replication, and the election restriction.
+
+use std::time::Duration;
+
+use crate::cluster::{Cluster, RequestId};
+use crate::rule::{Rule, assume, require, rules};
+
+pub const RULES: &[Rule] = rules![
+    a_candidate_without_a_committed_transaction_loses: "raft-replication, rule 6",
+    a_later_term_beats_a_higher_index: "raft-replication, rule 6",
+    a_follower_keeps_what_it_has_acknowledged: "raft-replication, rule 2",
+    a_new_leader_forgets_earlier_acknowledgements: "raft-replication, rule 3",
+    a_reply_from_an_earlier_term_does_not_count: "raft-replication, rule 3",
+    a_rejection_does_not_count: "raft-replication, rule 3",
+];
+
+/// Enough transactions to reach a higher index than the next two terms do, even with no-op entries.
+const SEVERAL: usize = 6;
+/// How long the chapters wait for a peer's reply.
+const RPC_TIMEOUT: Duration = Duration::from_secs(1);
+
+fn a_candidate_without_a_committed_transaction_loses(cluster: &mut Cluster) {
+    cluster.start_with_leader(3);
+    cluster.commit("n0", &["n1", "n2"]);
+    cluster.commit("n0", &["n1"]);
+    require_defeat(cluster, "n2", "n1");
+}
+
+fn a_later_term_beats_a_higher_index(cluster: &mut Cluster) {
+    cluster.start_with_leader(3);
+    cluster.submit("n0", SEVERAL);
+    cluster.elect("n1", &["n2"]);
+    cluster.commit("n1", &["n2"]);
+    cluster.restart("n0");
+    require_defeat(cluster, "n0", "n2");
+}
+
+/// Neither a late copy of a request nor a restart may take the second transaction from n1.
+fn a_follower_keeps_what_it_has_acknowledged(cluster: &mut Cluster) {
+    cluster.start_with_leader(3);
+    cluster.submit_for("n0", "n1");
+    let old_request: Vec<_> = cluster.link("n0", "n1").cloned().collect();
+    cluster.note("n0's request to n1 is duplicated, and the copy is delayed.");
+    cluster.replicate("n0", &["n1", "n2"]);
+    cluster.commit("n0", &["n1"]);
+    cluster.deliver(&old_request);
+    cluster.restart("n1");
+    require_defeat(cluster, "n2", "n1");
+}
+
+fn require_defeat(cluster: &mut Cluster, candidate: &str, voter: &str) {
+    let why =
+        format!("{candidate} leads without a committed transaction that {voter} acknowledged.");
+    require(!cluster.can_win(candidate, &[voter]), &why);
+    // Check that these two nodes can hold an election at all.
+    cluster.elect(voter, &[candidate]);
+}
+
+fn a_new_leader_forgets_earlier_acknowledgements(cluster: &mut Cluster) {
+    start_with_uncommitted_transactions(cluster);
+    cluster.exchange("n0", &["n1"]);
+    let request = lead_again(cluster);
+    require_no_commit(cluster, request);
+}
+
+fn a_reply_from_an_earlier_term_does_not_count(cluster: &mut Cluster) {
+    start_with_uncommitted_transactions(cluster);
+    let sent = cluster.now("n0");
+    cluster.relay("n0", "n1");
+    let old_replies = cluster.delay("n1", "n0");
+    let request = lead_again(cluster);
+    cluster.deliver(&old_replies);
+    let round_trip = cluster.now("n0") - sent;
+    require_no_commit(cluster, request);
+    assume_awaited(round_trip);
+}
+
+/// n1 rejects requests from n0's first term, and its replies carry n0's second term.
+fn a_rejection_does_not_count(cluster: &mut Cluster) {
+    start_with_uncommitted_transactions(cluster);
+    let sent = cluster.now("n0");
+    let old_requests = cluster.delay("n0", "n1");
+    let request = lead_again(cluster);
+    cluster.deliver(&old_requests);
+    cluster.relay("n1", "n0");
+    let round_trip = cluster.now("n0") - sent;
+    require_no_commit(cluster, request);
+    assume_awaited(round_trip);
+}
+
+/// Starts five nodes. n0 sends several transactions to n1 alone, and the last of them is still in flight.
+fn start_with_uncommitted_transactions(cluster: &mut Cluster) {
+    cluster.start_with_leader(5);
+    cluster.submit("n0", SEVERAL);
+    cluster.exchange("n0", &["n1"]);
+    cluster.submit_for("n0", "n1");
+}
+
+/// Another leader overwrites n0's transactions. Then n0 is elected again, and reuses one of their indexes for a new
+/// transaction, whose request is returned.
+fn lead_again(cluster: &mut Cluster) -> RequestId {
+    cluster.elect("n2", &["n3", "n4"]);
+    cluster.commit("n2", &["n0", "n3"]);
+    cluster.elect("n0", &["n1", "n3"]);
+    cluster.exchange("n0", &["n3"]);
+    cluster.submit_for("n0", "n3")
+}
+
+fn require_no_commit(cluster: &mut Cluster, request: RequestId) {
+    cluster.replicate("n0", &["n3"]);
+    let why = "n0 answers the client, but only n0 and n3 have the transaction: 2 of 5 nodes.";
+    require(!cluster.has_succeeded(request), why);
+    let succeeds = cluster.succeeds_with(request, "n0", &["n2", "n3"]);
+    assume(succeeds, "Even with a majority, n0 doesn't answer the client.");
+}
+
+/// A server never sees the reply to an RPC that has timed out.
+pub fn assume_awaited(round_trip: Duration) {
+    assume(
+        round_trip < RPC_TIMEOUT,
+        "The delayed reply took over 1 s, so its RPC may have timed out.",
+    );
+}

@@ -1,0 +1,43 @@
+//! Raft: client sessions.
+
+use super::dedup::start_with_forwarding;
+use super::reads::read;
+use crate::cluster::Cluster;
+use crate::rule::{Rule, assume, require, rules};
+
+pub const RULES: &[Rule] = rules![
+    a_restarted_node_never_reuses_a_sequence_number: "raft-sessions, rule 1",
+    an_overtaken_transaction_is_still_executed: "raft-sessions, rule 2",
+];
+
+/// Between its two restarts, n1 receives no new term or entry, so Raft has no other reason to save.
+fn a_restarted_node_never_reuses_a_sequence_number(cluster: &mut Cluster) {
+    start_with_forwarding(cluster);
+    cluster.restart("n1");
+    cluster.replicate("n0", &["n1", "n2"]);
+    cluster.submit_for("n1", "n0");
+    cluster.relay("n1", "n0");
+    cluster.restart("n1");
+    cluster.replicate("n0", &["n1", "n2"]);
+    let request = cluster.submit_for("n1", "n0");
+    cluster.relay("n1", "n0");
+    cluster.succeeds_without_faults(request);
+    let list = read(cluster, "n0");
+    assume(list.is_some(), "n0 doesn't answer a read.");
+    let why =
+        format!("n1's last transaction appends {request}, but it was skipped like a duplicate.");
+    require(list.is_some_and(|list| list.contains(&request)), &why);
+}
+
+fn an_overtaken_transaction_is_still_executed(cluster: &mut Cluster) {
+    start_with_forwarding(cluster);
+    let first = cluster.submit_for("n1", "n0");
+    let overtaken = cluster.delay("n1", "n0");
+    let sent = cluster.now("n1");
+    cluster.submit_for("n1", "n0");
+    assume(cluster.now("n1") == sent, "n1 doesn't forward two transactions at once.");
+    cluster.relay("n1", "n0");
+    cluster.deliver(&overtaken);
+    let why = "The overtaken transaction doesn't succeed, although n1 was still waiting for it.";
+    require(cluster.succeeds_without_faults(first), why);
+}

@@ -1,0 +1,61 @@
+//! Raft: snapshots. These tests recognise a snapshot by that word, anywhere in a message.
+
+use common::Message;
+
+use super::election::require_rejection;
+use super::replication::assume_awaited;
+use crate::cluster::{Cluster, contains};
+use crate::rule::{Rule, assume, require, rules};
+
+pub const RULES: &[Rule] = rules![
+    a_snapshot_from_an_earlier_term_is_rejected: "raft-snapshots, rule 6",
+    a_reply_acknowledges_only_the_snapshot_that_was_sent: "raft-snapshots, rule 5",
+];
+
+fn a_snapshot_from_an_earlier_term_is_rejected(cluster: &mut Cluster) {
+    let old_snapshot = delay_a_snapshot(cluster);
+    cluster.elect("n1", &["n2"]);
+    cluster.replicate("n1", &["n2"]);
+    require_rejection(cluster, "n2", &old_snapshot);
+}
+
+/// If n0 credits n2 with its latest snapshot, it never sends what n2 is missing.
+fn a_reply_acknowledges_only_the_snapshot_that_was_sent(cluster: &mut Cluster) {
+    let old_snapshot = delay_a_snapshot(cluster);
+    let sent = cluster.now("n0");
+    compact_without_n2(cluster);
+    cluster.deliver(&old_snapshot);
+    cluster.relay("n2", "n0");
+    let round_trip = cluster.now("n0") - sent;
+    // The first transaction may time out while n2 catches up.
+    let catches_up = (0..3).any(|_| cluster.can_commit("n0", &["n2"]));
+    require(catches_up, "n0 and n2 are a majority, but they commit nothing: n2 doesn't catch up.");
+    assume_awaited(round_trip);
+}
+
+/// Starts three nodes, lets n2 fall behind, and returns the snapshot that n0 sends to it.
+fn delay_a_snapshot(cluster: &mut Cluster) -> Vec<Message> {
+    let is_sent =
+        |cluster: &Cluster| cluster.link("n0", "n2").any(|sent| contains(sent, "snapshot"));
+    cluster.start_with_leader(3);
+    compact_without_n2(cluster);
+    cluster.summarise("n0 finds that n2 needs a snapshot.", |cluster| {
+        for _ in 0..30 {
+            cluster.replicate("n0", &["n1"]);
+            if !is_sent(cluster) && cluster.link("n0", "n2").next().is_some() {
+                cluster.round_trip("n0", "n2");
+            }
+            if is_sent(cluster) {
+                break;
+            }
+        }
+    });
+    assume(is_sent(cluster), "n0 sends no snapshot to n2.");
+    cluster.delay("n0", "n2")
+}
+
+fn compact_without_n2(cluster: &mut Cluster) {
+    let last = cluster.submit("n0", 20);
+    assume(cluster.succeeds_with(last, "n0", &["n1"]), "n0 doesn't commit a transaction.");
+    cluster.lose("n0", "n2");
+}

@@ -1,0 +1,316 @@
+//! Copies of a server. No clock runs and no message arrives unless a test says so.
+//!
+//! A test sees who sends to whom, the replies to clients, and the nodes' claims. In every test, a panic or two
+//! conflicting claims break the rule. `raft.rs` adds larger steps, such as an election.
+
+mod raft;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use common::{Message, Output};
+use rand::rngs::StdRng;
+use rand::{Rng, SeedableRng};
+use serde_json::value::to_raw_value;
+use serde_json::{Value, json};
+
+pub use self::raft::contains;
+use crate::machine::{Machine, Subject};
+use crate::rule::{assume, require};
+
+/// Shorter than any election timeout.
+pub const MOMENT: Duration = Duration::from_millis(80);
+/// Longer than any timeout.
+pub const PATIENCE: Duration = Duration::from_secs(10);
+
+const NODES: [&str; 5] = ["n0", "n1", "n2", "n3", "n4"];
+const CLIENT: &str = "c1";
+/// Nodes that exchange more messages than this, while no time passes, would probably never stop.
+const MAX_MESSAGES: usize = 5_000;
+
+/// The `msg_id` of a client's request.
+pub type RequestId = u64;
+
+pub struct Cluster {
+    subject: Subject,
+    seeds: StdRng,
+    machines: BTreeMap<&'static str, Machine>,
+    /// The messages between nodes that have been sent but not delivered, oldest first.
+    in_flight: Vec<Message>,
+    last_request: RequestId,
+    replies: BTreeMap<RequestId, Value>,
+    /// The first claim for each key.
+    claims: BTreeMap<String, Claim>,
+    /// Whether a follower supports a candidate only after its own timeout, as with pre-vote or leases.
+    is_sticky: bool,
+    steps: Vec<String>,
+}
+
+struct Claim {
+    node: String,
+    value: Value,
+}
+
+// Nodes and clients.
+impl Cluster {
+    pub fn new(subject: Subject, seed: u64) -> Cluster {
+        Cluster {
+            subject,
+            seeds: StdRng::seed_from_u64(seed),
+            machines: BTreeMap::new(),
+            in_flight: vec![],
+            // A transaction appends its request's ID, which must not look like a term or an index.
+            last_request: 777_000_000,
+            replies: BTreeMap::new(),
+            claims: BTreeMap::new(),
+            is_sticky: false,
+            steps: vec![],
+        }
+    }
+
+    pub fn start(&mut self, size: usize) {
+        self.note(format!("{size} nodes start. Clocks run and messages arrive only as listed."));
+        for node in &NODES[..size] {
+            self.machines.insert(node, Machine::new(&self.subject, self.seeds.next_u64()));
+        }
+        NODES[..size].iter().for_each(|node| self.init(node));
+    }
+
+    pub fn restart(&mut self, node: &'static str) {
+        self.note(format!("{node} restarts."));
+        let machine = self.machines[node].restarted(&self.subject, self.seeds.next_u64());
+        self.machines.insert(node, machine);
+        self.init(node);
+    }
+
+    fn init(&mut self, node: &str) {
+        self.send(node, json!({"type": "init", "node_id": node, "node_ids": self.nodes()}));
+    }
+
+    fn nodes(&self) -> &'static [&'static str] {
+        &NODES[..self.machines.len()]
+    }
+
+    pub fn request(&mut self, node: &str, body: Value) -> RequestId {
+        self.note(format!("{node} receives from a client: {body}"));
+        self.send(node, body)
+    }
+
+    fn send(&mut self, node: &str, mut body: Value) -> RequestId {
+        self.last_request += 1;
+        body["msg_id"] = self.last_request.into();
+        let body = to_raw_value(&body).expect("a value is JSON");
+        self.receive(Message { src: CLIENT.into(), dest: node.into(), body });
+        self.last_request
+    }
+
+    /// The reply to a request, if it has succeeded.
+    pub fn result(&self, request: RequestId) -> Option<&Value> {
+        self.replies.get(&request).filter(|reply| reply["type"] != "error")
+    }
+
+    pub fn has_succeeded(&self, request: RequestId) -> bool {
+        self.result(request).is_some()
+    }
+}
+
+// The network.
+impl Cluster {
+    /// The messages that are in flight on a link.
+    pub fn link(&self, src: &str, dest: &str) -> impl Iterator<Item = &Message> {
+        self.in_flight.iter().filter(move |message| message.src == src && message.dest == dest)
+    }
+
+    fn take(&mut self, src: &str, dest: &str) -> Vec<Message> {
+        let is_on_link = |message: &mut Message| message.src == src && message.dest == dest;
+        self.in_flight.extract_if(.., is_on_link).collect()
+    }
+
+    /// Drops the messages on a link.
+    pub fn lose(&mut self, src: &str, dest: &str) {
+        if !self.take(src, dest).is_empty() {
+            self.note(format!("The messages from {src} to {dest} are lost."));
+        }
+    }
+
+    /// Removes the messages from a link, so that the test can [`deliver`](Self::deliver) them later.
+    pub fn delay(&mut self, src: &str, dest: &str) -> Vec<Message> {
+        let messages = self.take(src, dest);
+        assume(!messages.is_empty(), &format!("{src} sends nothing to {dest}."));
+        self.note(format!("The messages from {src} to {dest} are delayed."));
+        messages
+    }
+
+    /// Delivers messages that come from one link.
+    pub fn deliver(&mut self, messages: &[Message]) {
+        let Some(Message { src, dest, body }) = messages.last() else { return };
+        self.note(match messages.len() {
+            1 => format!("{dest} receives from {src}: {body}"),
+            count => format!("{dest} receives {count} messages from {src}, ending with: {body}"),
+        });
+        messages.iter().for_each(|message| self.receive(message.clone()));
+    }
+
+    /// Delivers the messages on a link.
+    pub fn relay(&mut self, src: &str, dest: &str) {
+        let messages = self.take(src, dest);
+        assume(!messages.is_empty(), &format!("{src} sends nothing to {dest}."));
+        self.deliver(&messages);
+    }
+
+    /// Delivers a node's messages to a peer, and then the peer's replies, if there are any.
+    pub fn round_trip(&mut self, node: &str, peer: &str) {
+        self.relay(node, peer);
+        let replies = self.take(peer, node);
+        self.deliver(&replies);
+    }
+
+    /// Delivers the messages between a node and these peers until none is left.
+    pub fn exchange(&mut self, node: &str, peers: &[&str]) {
+        self.note(format!("{node} exchanges messages with {}.", list(peers)));
+        self.settle(node, peers);
+    }
+
+    fn settle(&mut self, node: &str, peers: &[&str]) {
+        let all = (0..MAX_MESSAGES).any(|_| !self.deliver_next(node, peers));
+        assume(all, "The nodes never stop answering each other.");
+    }
+
+    /// Delivers the oldest message between a node and these peers. Returns false if there is none.
+    fn deliver_next(&mut self, node: &str, peers: &[&str]) -> bool {
+        let connects = |one: &str, other: &str| one == node && peers.contains(&other);
+        let is_between =
+            |Message { src, dest, .. }: &Message| connects(src, dest) || connects(dest, src);
+        let Some(index) = self.in_flight.iter().position(is_between) else { return false };
+        let message = self.in_flight.remove(index);
+        self.receive(message);
+        true
+    }
+
+    fn receive(&mut self, message: Message) {
+        let node = message.dest.clone();
+        let outputs = self.machines[&*node].receive(message);
+        self.record(&node, outputs);
+    }
+}
+
+// Clocks.
+impl Cluster {
+    pub fn now(&self, node: &str) -> Duration {
+        self.machines[node].now()
+    }
+
+    /// Runs a node's clock until `is_done`, but no longer than `limit`. Returns the last result of `is_done`.
+    fn advance(&mut self, node: &str, limit: Duration, is_done: impl Fn(&Cluster) -> bool) -> bool {
+        let deadline = self.now(node) + limit;
+        while !is_done(self) && self.now(node) < deadline {
+            let outputs = self.machines[node].advance(deadline - self.now(node));
+            self.record(node, outputs);
+        }
+        is_done(self)
+    }
+
+    /// Runs a node's clock until it sends to a peer. Returns false if it doesn't within `limit`.
+    pub fn sends_within(&mut self, node: &str, limit: Duration) -> bool {
+        let before = self.in_flight.len();
+        self.advance(node, limit, |cluster| cluster.in_flight.len() > before)
+    }
+
+    /// Runs a node's clock until its election timer expires.
+    pub fn time_out(&mut self, node: &str) {
+        assume(self.sends_within(node, PATIENCE), &format!("{node} never starts an election."));
+        self.note(format!("{node}'s election timer expires."));
+    }
+
+    /// Runs a node's clock for a long time, and drops everything that it has sent.
+    pub fn isolate(&mut self, node: &str) {
+        self.note(format!("{node} is cut off for {} s.", PATIENCE.as_secs()));
+        self.advance(node, PATIENCE, |_| false);
+        self.in_flight.retain(|message| message.src != node);
+    }
+
+    /// Runs all clocks and delivers all messages until a request gets its reply. Returns whether it has succeeded.
+    pub fn succeeds_without_faults(&mut self, request: RequestId) -> bool {
+        const TICK: Duration = Duration::from_millis(20);
+        self.note("All clocks run, and all messages arrive.");
+        let deadline = self.now("n0") + PATIENCE;
+        while !self.replies.contains_key(&request) && self.now("n0") < deadline {
+            for node in self.nodes() {
+                self.advance(node, TICK, |_| false);
+                self.settle(node, self.nodes());
+            }
+        }
+        if let Some(reply) = self.replies.get(&request) {
+            self.note(format!("The client receives: {reply}"));
+        }
+        self.has_succeeded(request)
+    }
+}
+
+// What a test observes, and what it reports.
+impl Cluster {
+    fn record(&mut self, node: &str, outputs: Vec<Output>) {
+        for output in outputs {
+            match output {
+                Output::Log(line) => self.record_log(node, &line),
+                Output::Message(message) if message.dest == CLIENT => self.record_reply(&message),
+                Output::Message(message) if message.dest == node => self.receive(message),
+                Output::Message(message) => {
+                    let is_for_peer = self.machines.contains_key(&*message.dest);
+                    assume(is_for_peer, "The server uses a service, but rule tests have none.");
+                    self.in_flight.push(message);
+                }
+            }
+        }
+    }
+
+    fn record_reply(&mut self, reply: &Message) {
+        let body: Value = serde_json::from_str(reply.body.get()).unwrap_or_default();
+        self.replies.insert(body["in_reply_to"].as_u64().unwrap_or_default(), body);
+    }
+
+    fn record_log(&mut self, node: &str, line: &str) {
+        require(!line.contains("panicked at "), &format!("{node} logs: {line}"));
+        let claim = line.strip_prefix("claim: ").map(serde_json::from_str::<Value>);
+        let Some(Ok(claim)) = claim else { return };
+        let (key, value) = (&claim["key"], &claim["value"]);
+        let new = Claim { node: node.to_owned(), value: value.clone() };
+        let Claim { node: other, value: first } = self.claims.entry(key.to_string()).or_insert(new);
+        require(
+            first == value,
+            &format!("For {key}, {other} claimed {first}, but {node} claims {value}."),
+        );
+    }
+
+    /// Adds a step to the story that a failure prints.
+    pub fn note(&mut self, step: impl Into<String>) {
+        self.steps.push(step.into());
+    }
+
+    /// Runs several steps, but lists them as one.
+    pub fn summarise<T>(&mut self, summary: &str, steps: impl FnOnce(&mut Cluster) -> T) -> T {
+        self.note(summary);
+        let length = self.steps.len();
+        let result = steps(self);
+        self.steps.truncate(length);
+        result
+    }
+
+    /// The steps so far, as a numbered list.
+    pub fn story(&self) -> String {
+        const WIDTH: usize = 160;
+        let line = |(number, step): (usize, &String)| {
+            let ellipsis = if step.chars().count() > WIDTH { "…" } else { "" };
+            format!("{number:4}. {step:.WIDTH$}{ellipsis}\n")
+        };
+        (1..).zip(&self.steps).map(line).collect()
+    }
+}
+
+/// Formats names as in `n0, n1 and n2`.
+fn list(nodes: &[&str]) -> String {
+    match nodes {
+        [others @ .., last] if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        _ => nodes.concat(),
+    }
+}

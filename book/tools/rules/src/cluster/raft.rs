@@ -1,0 +1,167 @@
+//! The steps of Raft: elections, heartbeats and commits. A test recognises a new leader by its claim.
+
+use common::Message;
+use rand::Rng;
+use serde_json::json;
+
+use super::{Claim, Cluster, MAX_MESSAGES, NODES, PATIENCE, RequestId, list};
+use crate::rule::{Outcome, assume, outcome_of};
+
+/// A candidate may need several elections to catch up with its voters' terms.
+const MAX_ELECTIONS: usize = 8;
+/// A leader may need a heartbeat for each entry while it looks for the end of a follower's log.
+const MAX_HEARTBEATS: usize = 60;
+
+// Elections.
+impl Cluster {
+    /// Starts the nodes, and finds out how they can be made to vote.
+    pub fn start_raft(&mut self, size: usize) {
+        let mut trial = Cluster::new(self.subject.clone(), self.seeds.next_u64());
+        let replaces_live_leader = outcome_of(|| {
+            trial.start(3);
+            trial.elect("n0", &["n1"]);
+            trial.replicate("n0", &["n1", "n2"]);
+            trial.elect("n1", &["n2"]);
+        });
+        self.is_sticky = replaces_live_leader != Outcome::Passed;
+        self.start(size);
+    }
+
+    /// Starts the nodes, and makes all of them follow n0.
+    pub fn start_with_leader(&mut self, size: usize) {
+        self.start_raft(size);
+        self.elect("n0", &NODES[1..size]);
+        self.replicate("n0", &NODES[1..size]);
+    }
+
+    /// How many elections a node has won.
+    pub fn wins(&self, node: &str) -> usize {
+        let is_win =
+            |(key, claim): &(&String, &Claim)| key.contains("leader") && claim.value == node;
+        self.claims.iter().filter(is_win).count()
+    }
+
+    /// Makes a node the leader. Returns its requests to the nodes other than `voters`, which haven't received them.
+    pub fn elect(&mut self, node: &str, voters: &[&str]) -> Vec<Message> {
+        self.release(voters);
+        let requests = self.campaign(node, voters);
+        let why = format!("{node} isn't elected, or doesn't claim \"leader of term N\".");
+        assume(requests.is_some(), &why);
+        requests.unwrap_or_default()
+    }
+
+    pub fn can_win(&mut self, node: &str, voters: &[&str]) -> bool {
+        self.release(voters);
+        self.campaign(node, voters).is_some()
+    }
+
+    /// Makes followers give up on their leader, if they wouldn't vote otherwise.
+    fn release(&mut self, voters: &[&str]) {
+        if self.is_sticky {
+            voters.iter().for_each(|voter| self.time_out(voter));
+        }
+    }
+
+    /// Drops all messages, and lets a node ask for votes while the voters' clocks are stopped. If it wins, stops
+    /// before any heartbeat arrives, and returns its requests to the other nodes.
+    pub fn campaign(&mut self, node: &str, voters: &[&str]) -> Option<Vec<Message>> {
+        let wins = self.wins(node);
+        self.note(format!("{node} can reach {}, and its clock runs.", list(voters)));
+        for _ in 0..MAX_ELECTIONS {
+            self.in_flight.clear();
+            self.sends_within(node, PATIENCE);
+            let mut undelivered = vec![];
+            for _ in 0..MAX_MESSAGES {
+                if self.wins(node) > wins {
+                    self.steps.pop();
+                    self.note(format!("{node} asks {} for votes, and is elected.", list(voters)));
+                    return Some(undelivered);
+                }
+                let is_for_others =
+                    |sent: &mut Message| sent.src == node && !voters.contains(&&*sent.dest);
+                undelivered.extend(self.in_flight.extract_if(.., is_for_others));
+                if !self.deliver_next(node, voters) {
+                    break;
+                }
+            }
+        }
+        self.note(format!("{node} wins no election."));
+        None
+    }
+}
+
+// Replication.
+impl Cluster {
+    /// Runs a leader's clock until it has a message for a follower. Returns false if it never has one.
+    pub fn contacts(&mut self, leader: &str, follower: &str) -> bool {
+        self.advance(leader, PATIENCE, |cluster| cluster.link(leader, follower).next().is_some())
+    }
+
+    /// Connects a leader to these followers until each has answered its next heartbeat.
+    pub fn replicate(&mut self, leader: &str, followers: &[&str]) {
+        self.note(format!("{leader} sends a heartbeat to {}.", list(followers)));
+        self.settle(leader, followers);
+        for follower in followers {
+            assume(self.contacts(leader, follower), &format!("{leader} sends no heartbeats."));
+        }
+        self.settle(leader, followers);
+    }
+
+    /// Sends transactions to a node. Returns the ID of the last request, which is also the value that it appends.
+    pub fn submit(&mut self, node: &str, count: usize) -> RequestId {
+        self.note(match count {
+            1 => format!("{node} receives a transaction."),
+            _ => format!("{node} receives {count} transactions."),
+        });
+        for _ in 0..count {
+            self.send(node, json!({"type": "txn", "txn": [["append", 1, self.last_request + 1]]}));
+        }
+        self.last_request
+    }
+
+    /// Submits one transaction, and runs the node's clock until it has sent the transaction to `peer`.
+    pub fn submit_for(&mut self, node: &str, peer: &str) -> RequestId {
+        let request = self.submit(node, 1);
+        let is_sent =
+            |cluster: &Cluster| cluster.link(node, peer).any(|sent| contains(sent, request));
+        let why = format!("{node} doesn't send a transaction to {peer}.");
+        assume(self.advance(node, PATIENCE, is_sent), &why);
+        request
+    }
+
+    /// Connects a leader to these followers until it replies to a request. Returns whether the request has succeeded.
+    pub fn succeeds_with(&mut self, request: RequestId, leader: &str, followers: &[&str]) -> bool {
+        self.exchange(leader, followers);
+        for _ in 0..MAX_HEARTBEATS {
+            if self.replies.contains_key(&request) {
+                break;
+            }
+            self.sends_within(leader, PATIENCE);
+            self.settle(leader, followers);
+        }
+        self.has_succeeded(request)
+    }
+
+    pub fn can_commit(&mut self, leader: &str, followers: &[&str]) -> bool {
+        let request = self.submit(leader, 1);
+        self.succeeds_with(request, leader, followers)
+    }
+
+    /// Commits a transaction that only the leader and these followers receive.
+    pub fn commit(&mut self, leader: &str, followers: &[&str]) {
+        let summary = format!("{leader} commits a transaction with {}.", list(followers));
+        let is_committed =
+            self.summarise(&summary, |cluster| cluster.can_commit(leader, followers));
+        assume(is_committed, &format!("{leader} doesn't commit a transaction."));
+    }
+
+    /// How many entries have been applied, according to the claims. A claim about a configuration names an entry too.
+    pub fn applied_entries(&self) -> usize {
+        self.claims.keys().filter(|key| key.contains("entry") && !key.contains("config")).count()
+    }
+}
+
+/// Whether a value or a lowercase word appears anywhere in a message.
+pub fn contains(message: &Message, text: impl ToString) -> bool {
+    message.body.get().to_ascii_lowercase().contains(&text.to_string())
+}

@@ -1,0 +1,73 @@
+//! Rule tests: each arranges one situation that random faults rarely reach, and checks one rule of a chapter.
+//!
+//! A test runs copies of a server whose clocks are stopped. It decides whose clock runs and which messages arrive.
+//! It never parses the messages between nodes, so they can have any format.
+//!
+//! - `chapters/` has the tests, in one file per chapter. Read them first.
+//! - `cluster/` has the steps that the tests are made of.
+//! - `rule.rs` runs a test, and `machine.rs` runs a node.
+
+mod chapters;
+mod cluster;
+mod machine;
+mod rule;
+
+use std::env;
+use std::path::Path;
+use std::process::ExitCode;
+
+use common::Handler;
+use workbench_make::Workspace;
+use workbench_make::own_stage::CHALLENGE_VARIABLE;
+
+pub use crate::chapters::rules_of;
+pub use crate::machine::Subject;
+pub use crate::rule::{Outcome, Rule};
+
+/// Tests a stage's server against the rules of its challenge, and prints the results. Stops at the first broken rule,
+/// because later tests rely on earlier rules.
+pub fn check<H: Handler>(package: &str) -> ExitCode {
+    // `make watch` and `make progress` can ask for another challenge than the stage's own.
+    let challenge = env::var(CHALLENGE_VARIABLE).ok().or_else(|| challenge_of(package));
+    report(&Subject::of::<H>(), &rules_of(&challenge.unwrap_or_default()))
+}
+
+fn report(subject: &Subject, rules: &[&Rule]) -> ExitCode {
+    let mut untested = vec![];
+    for rule in rules {
+        match rule.test(subject) {
+            Outcome::Passed => {}
+            Outcome::NotTested(why) => untested.push((rule, why)),
+            Outcome::Broken(story) => {
+                eprintln!("Broken: {rule}\n\n{story}\n");
+                eprintln!("The test is `{}` in {}.", rule.name, rule.file);
+                return ExitCode::FAILURE;
+            }
+        }
+    }
+    for group in untested.chunk_by(|(_, first), (_, second)| first == second) {
+        match group {
+            [(rule, why)] => eprintln!("Not tested: {rule}\n  {why}"),
+            [(rule, why), rest @ ..] => {
+                eprintln!("Not tested: {rule}, and {} more\n  {why}", rest.len());
+            }
+            [] => {}
+        }
+    }
+    match (rules.len() - untested.len(), untested.len()) {
+        (0, 0) => eprintln!("This challenge has no rule tests."),
+        (passed, 0) => eprintln!("Rules: {passed} passed."),
+        (passed, untested) => eprintln!("Rules: {passed} passed, {untested} not tested."),
+    }
+    ExitCode::SUCCESS
+}
+
+/// The tutorial's challenge that a stage faces, perhaps with additional flags.
+fn challenge_of(package: &str) -> Option<String> {
+    let workspace = Workspace::read(Path::new(env!("CARGO_WORKSPACE_DIR"))).expect("a workspace");
+    let challenges = workspace.challenges().expect("valid challenges");
+    let own = challenges.iter().find(|one| workspace.stage_crate(&one.name).package == package)?;
+    let faced =
+        challenges.iter().filter(|one| one.is_listed() && own.flags.starts_with(&one.flags));
+    faced.max_by_key(|one| one.flags.len()).map(|one| one.name.clone())
+}
