@@ -29,14 +29,20 @@ fn run(program: &Program, checkpoint: &Checkpoint, seeds: u64) -> Result<(), Str
 }
 
 /// For each checkpoint but the last, a server that has only the rules so far.
-fn partial_servers(challenge: &str) -> Option<[Program; 2]> {
+fn partial_servers(challenge: &str) -> Option<Vec<Program>> {
     let raft = twisted::<raft::Server, Twist>;
-    Some(match challenge {
+    if challenge == "raft-election" {
+        return Some(vec![
+            raft(&[KeepsVoteInNewTerm, NoForwarding, NoDisk]),
+            raft(&[NoHeartbeats, NoForwarding, NoDisk]),
+            raft(&[NoDisk]),
+        ]);
+    }
+    Some(Vec::from(match challenge {
         "backup-async" => super::backup::partial_async_servers(),
         "backup-views" => super::backup::partial_view_servers(),
         "quorum" => [store::without_replication(), mutations::named("quorum-no-write-back")],
         "paxos" => ["paxos-no-promise", "paxos-no-save"].map(mutations::named),
-        "raft-election" => [raft(&[KeepsVoteInNewTerm, NoForwarding, NoDisk]), raft(&[NoDisk])],
         "raft-replication" => {
             [raft(&[AnswersBeforeMajority, StaleLogMayLead]), mutations::named("raft-stale-leader")]
         }
@@ -57,7 +63,7 @@ fn partial_servers(challenge: &str) -> Option<[Program; 2]> {
         "shard-routing" => shards::partial_servers(),
         "two-phase-commit" => commit::partial_servers(),
         _ => return None,
-    })
+    }))
 }
 
 /// The correct servers for a challenge, other than our stage.
@@ -91,6 +97,7 @@ fn a_server_with_the_rules_so_far_reaches_its_checkpoint_but_not_the_next() {
         let start = match *challenge {
             "paxos" => named("quorum"),
             "backup-views" => named("backup-sync"),
+            "raft-log" => named("raft-replication"),
             "raft-leadership" => named("raft-dedup"),
             "raft-reads" => named("raft-leadership"),
             "raft-snapshots" => named("raft-sessions"),

@@ -102,6 +102,7 @@ pub enum Twist {
     IgnoresVersions,
     RemovedLeaderCountsItself,
     // Rules that are still missing at a checkpoint.
+    NoHeartbeats,
     NeverStepsBack,
     GrantsEveryPoll,
     // Correct variations.

@@ -412,6 +412,9 @@ impl Replica {
 
     fn replicate_to_all(&mut self) {
         self.deadline = Instant::now() + self.timers().0;
+        if self.twists.has(NoHeartbeats) {
+            return;
+        }
         self.rounds.start_next();
         let followers = self.node.peers().iter().filter(|peer| self.is_follower(peer));
         followers.for_each(|peer| self.replicate_to(peer));
