@@ -77,8 +77,16 @@ const OMITTED_RULES: &str = "book/tools/runs/omitted_rules.toml";
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct OmittedRules {
-    passes: BTreeMap<String, Mutation>,
-    fails: BTreeMap<String, Mutation>,
+    passes: BTreeMap<String, Omission>,
+    fails: BTreeMap<String, Omission>,
+}
+
+#[derive(Deserialize)]
+struct Omission {
+    /// The first rule test that fails, if any does.
+    breaks: Option<String>,
+    #[serde(flatten)]
+    mutation: Mutation,
 }
 
 fn main() -> ExitCode {
@@ -118,13 +126,15 @@ fn generate_omitted_rules() -> Result<(), String> {
         .map_err(|error| format!("{OMITTED_RULES}: {error}"))?;
     let mut modules = String::new();
     let mut list = String::new();
-    for (name, mutation @ Mutation { stage, says, .. }) in passes.iter().chain(&fails) {
+    for (name, Omission { breaks, mutation }) in passes.iter().chain(&fails) {
+        let Mutation { stage, says, .. } = mutation;
         modules += &mutant::module(OMITTED_RULES, name, mutation)?;
         let (module, should_pass) = (crate_name(name), passes.contains_key(name));
         // Writing to a String cannot fail.
         let _ = writeln!(
             list,
             "Omission {{ name: {name:?}, stage: {stage:?}, says: {says:?}, should_pass: {should_pass}, \
+             breaks: {breaks:?}, subject: Subject::of::<{module}::Server>, \
              program: Program::of::<{module}::Server> }},"
         );
     }

@@ -1,4 +1,4 @@
-//! Checks what the consensus chapters say about omitted rules: sweeps each server of `omitted_rules.toml` as
+//! Checks what `omitted_rules.toml` says about each of its servers, by running the sweep and the rule tests as
 //! `make watch` does. Arguments select servers by the start of their names.
 //!
 //! This is an example and not a test, so that only `make soak` has to compile so many servers.
@@ -6,6 +6,7 @@
 use std::ops::RangeInclusive;
 use std::process::ExitCode;
 
+use book_rules::{Outcome, Subject, rules_of};
 use runner::cluster::tasks::Program;
 use workbench::Stage;
 use workbench::options::Options;
@@ -24,12 +25,19 @@ struct Omission {
     stage: &'static str,
     says: &'static str,
     should_pass: bool,
+    breaks: Option<&'static str>,
+    subject: fn() -> Subject,
     program: fn() -> Program,
 }
 
 include!(concat!(env!("OUT_DIR"), "/omitted_rules.rs"));
 
 impl Omission {
+    fn first_broken_rule(&self) -> Option<&'static str> {
+        let (subject, mut rules) = ((self.subject)(), rules_of(self.stage).into_iter());
+        rules.find(|rule| matches!(rule.test(&subject), Outcome::Broken(_))).map(|rule| rule.name)
+    }
+
     /// Why the server fails its challenge, if it does.
     fn failure(&self) -> Option<String> {
         let flags = format!("{} --draw", Stage::named(self.stage).flags);
@@ -56,9 +64,10 @@ fn main() -> ExitCode {
     }
     let mut status = ExitCode::SUCCESS;
     for omission @ Omission { name, stage, says, .. } in ALL.iter().filter(is_selected) {
-        let failure = omission.failure();
-        eprintln!("{name}: {}", failure.as_deref().unwrap_or("passes"));
-        if failure.is_none() != omission.should_pass {
+        let (failure, broken) = (omission.failure(), omission.first_broken_rule());
+        let sweep = failure.as_deref().unwrap_or("passes");
+        eprintln!("{name}: {sweep}; breaks {}", broken.unwrap_or("no rule"));
+        if failure.is_none() != omission.should_pass || broken != omission.breaks {
             eprintln!("error: update book/src/{stage}.md and omitted_rules.toml for this: {says}");
             status = ExitCode::FAILURE;
         }

@@ -3,6 +3,7 @@
 use std::any::Any;
 use std::time::Duration;
 
+use book_rules::Subject;
 use common::{ErrorCode, Handler, Node, Result, serve};
 use runner::cluster::tasks::Program;
 use serde::de::{DeserializeOwned, IgnoredAny};
@@ -43,6 +44,13 @@ impl<T: Copy + PartialEq> Twists<T> {
 /// Servers of type `H` with the given twists.
 pub fn twisted<H: Handler, T: Sync>(twists: &'static [T]) -> Program {
     Program::new(move |inbox, outbox, seed| {
+        TWISTS.scope(Box::new(Twists(twists)), serve::<H>(inbox, outbox, seed))
+    })
+}
+
+/// Like [`twisted`], for rule tests.
+pub fn twisted_subject<H: Handler, T: Sync>(twists: &'static [T]) -> Subject {
+    Subject::new(move |inbox, outbox, seed| {
         TWISTS.scope(Box::new(Twists(twists)), serve::<H>(inbox, outbox, seed))
     })
 }

@@ -22,6 +22,7 @@ mod races;
 mod raft;
 mod register_rules;
 mod registers;
+mod rules;
 mod saboteurs;
 mod shards;
 mod shrinking;
@@ -72,7 +73,7 @@ enum Is {
     Wrong,
     /// Wrong in a way that only a large run shows: it misses a target, or runs out of something.
     Large,
-    /// Wrong in a way that no run shows. The chapter says so, under "What this check can't see".
+    /// Wrong in a way that no run shows. A rule test catches it, or the chapter warns of it.
     Unseen,
 }
 

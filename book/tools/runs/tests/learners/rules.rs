@@ -1,0 +1,130 @@
+//! The rule tests accept correct designs, and find bugs in servers whose messages differ from the stages'.
+
+use book_rules::{Outcome, Subject, rules_of};
+
+use super::design::twisted_subject;
+use super::raft::Twist::{self, *};
+use super::registers::Twist::{LastReplyWins, Paxos, PromisesNotSaved, Retries};
+use super::{multi_paxos, raft, registers};
+
+/// Correct designs, each with the last challenge that it meets.
+const DESIGNS: [(&str, &[Twist]); 17] = [
+    ("raft-dedup", &[]),
+    ("raft-dedup", &[Batches]),
+    ("raft-dedup", &[StepsBackByOne]),
+    ("raft-dedup", &[NoForwarding]),
+    ("raft-dedup", &[PreVote, EmptyEntryPerTerm]),
+    ("raft-leadership", &[PreVote, CheckQuorum]),
+    ("raft-leadership", &[PreVote, CheckQuorum, Batches]),
+    ("raft-leadership", &[PreVote, CheckQuorum, StickyVotes]),
+    ("raft-reads", &[ReadIndex]),
+    ("raft-reads", &[EmptyEntryPerTerm, Lease]),
+    ("raft-reads", &[PreVote, CheckQuorum, EmptyEntryPerTerm, ReadIndex]),
+    ("raft-reads", &[PreVote, CheckQuorum, EmptyEntryPerTerm, Lease, ReadIndex]),
+    ("raft-snapshots", &[Snapshots(1), Sessions]),
+    ("raft-snapshots", &[Snapshots(6), Sessions]),
+    ("raft-snapshots", &[PreVote, CheckQuorum, ReadIndex, Snapshots(4), Sessions]),
+    ("raft-membership", &[SingleServerChanges, EmptyEntryPerTerm]),
+    (
+        "raft-membership",
+        &[SingleServerChanges, EmptyEntryPerTerm, PreVote, CheckQuorum, Snapshots(4)],
+    ),
+];
+
+fn raft(twists: &[Twist]) -> Subject {
+    twisted_subject::<raft::Server, Twist>([twists, &[Claims]].concat().leak())
+}
+
+fn registers(twists: &'static [registers::Twist]) -> Subject {
+    twisted_subject::<registers::Server, _>(twists)
+}
+
+#[test]
+fn our_stages_reach_the_situation_of_every_rule() {
+    let mut tested = vec![];
+    for (challenge, subject) in [
+        ("paxos", Subject::of::<stage_paxos::Server>()),
+        ("raft-leadership", Subject::of::<stage_raft_leadership::Server>()),
+        ("raft-reads", Subject::of::<stage_raft_reads::Server>()),
+        ("raft-snapshots", Subject::of::<stage_raft_snapshots::Server>()),
+        ("raft-membership", Subject::of::<stage_raft_membership::Server>()),
+    ] {
+        for rule in rules_of(challenge) {
+            if !tested.contains(&rule.name) {
+                assert_eq!(rule.test(&subject), Outcome::Passed, "{challenge}: {rule}");
+                tested.push(rule.name);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_bug_breaks_the_rule_that_forbids_it() {
+    let rules = [rules_of("paxos"), rules_of("raft-leadership")].concat();
+    for (subject, name) in [
+        (registers(&[Paxos, PromisesNotSaved]), "a_promise_holds_even_after_a_restart"),
+        (raft(&[NoHeartbeats]), "a_leader_keeps_sending_heartbeats"),
+        (raft(&[VoteNotSaved]), "a_restarted_voter_elects_no_second_leader"),
+        (raft(&[StaleLogMayLead]), "a_candidate_without_a_committed_transaction_loses"),
+        (raft(&[LongerLogWins]), "a_later_term_beats_a_higher_index"),
+        (raft(&[TruncatesAtEveryAppend]), "a_follower_keeps_what_it_has_acknowledged"),
+        (raft(&[RejectionsAcknowledge]), "a_rejection_does_not_count"),
+        (raft(&[HeartbeatAlwaysMatches]), "a_follower_does_not_apply_a_conflicting_entry"),
+        (raft(&[Figure8]), "a_majority_does_not_commit_an_entry_from_an_earlier_term"),
+        (raft(&[PreVote, VoteNotSaved]), "a_restarted_leader_elects_no_rival_in_its_term"),
+        (raft(&[PreVote, PollIgnoresLeader]), "a_follower_with_a_leader_rejects_pre_votes"),
+        (
+            raft(&[PreVote, CheckQuorum, SteppingDownClearsVote]),
+            "a_leader_that_steps_down_elects_no_rival_in_its_term",
+        ),
+    ] {
+        let outcome = rules.iter().find(|rule| rule.name == name).expect(name).test(&subject);
+        assert!(matches!(outcome, Outcome::Broken(_)), "{name}: {outcome:?}");
+    }
+}
+
+#[test]
+fn other_protocols_are_not_tested() {
+    for (challenge, subject) in [
+        ("paxos", raft(&[])),
+        ("raft-dedup", Subject::of::<multi_paxos::Server>()),
+        ("raft-election", twisted_subject::<raft::Server, Twist>(&[PreVote])),
+    ] {
+        for rule in rules_of(challenge) {
+            let outcome = rule.test(&subject);
+            assert!(matches!(outcome, Outcome::NotTested(_)), "{rule}: {outcome:?}");
+        }
+    }
+}
+
+#[test]
+fn another_paxos_and_a_raft_with_leases_pass() {
+    for (challenge, subject) in [
+        ("paxos", registers(&[Paxos])),
+        ("paxos", registers(&[Paxos, Retries, LastReplyWins])),
+        ("raft-reads", raft(&[Timers(50, 150), EmptyEntryPerTerm, Lease])),
+    ] {
+        for rule in rules_of(challenge) {
+            assert_eq!(rule.test(&subject), Outcome::Passed, "{rule}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow: for whoever changes a rule test"]
+fn no_correct_design_breaks_a_rule_with_any_timeout() {
+    let mut blamed = String::new();
+    for (challenge, design) in DESIGNS {
+        for timers in [Timers(50, 150), Timers(100, 400), Timers(200, 1_000), Timers(500, 2_000)] {
+            let twists = [&[timers], design].concat();
+            for rule in rules_of(challenge) {
+                match rule.test(&raft(&twists)) {
+                    Outcome::Broken(story) => blamed += &format!("{twists:?}: {rule}\n{story}\n"),
+                    Outcome::NotTested(why) => eprintln!("{twists:?}: not tested: {rule}. {why}"),
+                    _ => {}
+                }
+            }
+        }
+    }
+    assert!(blamed.is_empty(), "{blamed}");
+}
