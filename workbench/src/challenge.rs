@@ -132,6 +132,11 @@ pub fn set_challenge(root: &Path, stage: &str, challenge: &str) -> Result<bool, 
     workspace::set_challenge(root, stage, challenge).map_err(from_make)
 }
 
+/// Gives a user's stage the rule tests of a challenge, unless the stage has opted out.
+pub(crate) fn add_rule_tests(root: &Path, stage: &str, challenge: &str) -> Result<(), Error> {
+    workbench_make::own_stage::add_rule_tests(root, stage, challenge).map_err(from_make)
+}
+
 /// Reads the challenges of the workspace in `root`: see [`Workspace::read`] and [`Workspace::challenges`].
 pub fn read_challenges(root: &Path) -> Result<Vec<Challenge>, Error> {
     with_workspace(root, Workspace::challenges)

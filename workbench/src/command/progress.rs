@@ -18,8 +18,9 @@ use world::text::{counted, truncate, wrap};
 
 use super::status_line::StatusLine;
 use super::subprocess::runtime::until_ctrl_c;
-use super::subprocess::stage_program::{EXAMPLES, StageProgram, stage_crate};
+use super::subprocess::stage_program::{EXAMPLES, RuleTests, StageProgram, stage_crate};
 use crate::challenge::{Challenge, read_challenges, read_flags, stages_for, watch_command};
+use crate::checkpoint::{self, Checkpoint};
 use crate::options::words::has;
 use crate::output::tally::Tally;
 
@@ -57,6 +58,8 @@ enum Failure {
     DoesNotCompile,
     CannotRun(String),
     RarelyServes,
+    MissesCheckpoint(String),
+    FailsRuleTests,
     Fails { seed: u64, reason: String },
 }
 
@@ -70,6 +73,8 @@ impl fmt::Display for StageAttempt<'_> {
             Ok(()) => write!(f, "meets it"),
             Err(Failure::DoesNotCompile) => write!(f, "does not compile"),
             Err(Failure::RarelyServes) => write!(f, "answers too few requests to be judged"),
+            Err(Failure::MissesCheckpoint(name)) => write!(f, "misses a checkpoint: {name}"),
+            Err(Failure::FailsRuleTests) => write!(f, "fails its rule tests"),
             Err(Failure::CannotRun(why)) => write!(f, "cannot run: {}", short(why)),
             Err(Failure::Fails { seed, reason }) => {
                 write!(f, "fails with seed {seed}: {}", short(reason))
@@ -93,7 +98,9 @@ impl ProgressArguments {
             None if self.draw => format!("{SEEDS} seeds ({CHURN_SEEDS} with churn)"),
             seeds => counted(seeds.unwrap_or(SEEDS), "seed"),
         };
-        let rule = format!("A stage meets a challenge if it is valid with {seeds}.");
+        let rule = format!(
+            "A stage meets a challenge if it is valid with {seeds},\nand fails no checkpoint or rule test."
+        );
         print(&format!(
             "\n{rule}\n{}{}",
             failures(&attempts, self.draw),
@@ -129,7 +136,7 @@ impl ProgressArguments {
                     compiles.insert(stage, program.build().await?.status.success());
                 }
                 let result = match compiles[stage] {
-                    true => self.sweep(&program, challenge, &progress).await?,
+                    true => self.judge(&program, challenge, &progress).await?,
                     false => Err(Failure::DoesNotCompile),
                 };
                 let attempt = StageAttempt { challenge: &challenge.name, stage, result };
@@ -141,6 +148,27 @@ impl ProgressArguments {
             }
         }
         Ok(())
+    }
+
+    /// Checks what `watch` checks: the sweep, the checkpoints and the rule tests.
+    async fn judge(
+        &self,
+        program: &StageProgram,
+        challenge: &Challenge,
+        progress: &StatusLine,
+    ) -> Result<Result<(), Failure>, Error> {
+        if let Err(failure) = self.sweep(program, challenge, progress).await? {
+            return Ok(Err(failure));
+        }
+        for checkpoint in Checkpoint::of_challenge(Path::new(""), &challenge.name)? {
+            if !reaches(program, &checkpoint).await? {
+                return Ok(Err(Failure::MissesCheckpoint(checkpoint.name)));
+            }
+        }
+        Ok(match program.test_rules(&challenge.name).await? {
+            RuleTests::Absent | RuleTests::Succeeded(_) => Ok(()),
+            RuleTests::DoNotCompile(_) | RuleTests::Failed(_) => Err(Failure::FailsRuleTests),
+        })
     }
 
     /// Runs a stage against a challenge with many seeds. Stops at the first failing seed.
@@ -171,6 +199,16 @@ impl ProgressArguments {
             tally.numbers().missing_evidence().map_or(Ok(()), |_| Err(Failure::RarelyServes));
         Ok(result.and(ended.map_err(Failure::CannotRun)).and(evidence))
     }
+}
+
+async fn reaches(program: &StageProgram, checkpoint: &Checkpoint) -> Result<bool, Error> {
+    let flags = ["--scenario", &checkpoint.path.to_string_lossy(), "--seed", "1"].map(String::from);
+    let mut is_valid = true;
+    let ended = program.sweep(&flags, checkpoint::SEEDS, |outcome| {
+        is_valid = outcome.is_valid();
+        if is_valid { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    });
+    Ok(ended.await?.is_ok() && is_valid)
 }
 
 pub(super) fn default_seeds(flags: &[String]) -> u64 {

@@ -6,7 +6,7 @@ use std::fs::{self, File};
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::os::unix::fs::PermissionsExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use rustix::process::Signal;
@@ -22,7 +22,9 @@ crate::tests![
     a_save_during_a_build_cancels_the_build,
     a_stage_that_meets_its_challenge_can_continue_to_the_next,
     enter_continues_to_the_next_challenge,
-    the_first_missed_checkpoint_is_explained_but_the_sweep_decides,
+    the_first_missed_checkpoint_is_explained_and_fails_the_challenge,
+    a_challenge_is_met_only_if_no_rule_test_fails,
+    progress_counts_checkpoints_and_rule_tests,
     valid_runs_that_may_mislead_say_so,
     a_storm_is_reported_at_once,
     a_server_may_print,
@@ -33,8 +35,13 @@ crate::tests![
     progress_says_which_challenges_a_stage_meets,
 ];
 
-/// A fake cargo. The source `broken` fails to compile, and the source `slow` makes the build hang.
+/// A fake cargo. The source `broken` fails to compile, and the source `slow` makes the build hang. Rule tests
+/// are a shell script.
 const CARGO: &str = "#!/bin/sh
+case $* in
+    test*--no-run) exec sh -n my-stage/tests/rules.rs;;
+    test*) exec sh my-stage/tests/rules.rs >&2;;
+esac
 echo $$ >>cargo.pids
 source=$(cat my-stage/src/lib.rs)
 case $source in
@@ -282,7 +289,7 @@ fn a_stage_that_meets_its_challenge_can_continue_to_the_next() {
     }
 }
 
-fn the_first_missed_checkpoint_is_explained_but_the_sweep_decides() {
+fn the_first_missed_checkpoint_is_explained_and_fails_the_challenge() {
     let launcher = launcher("silent", "--challenge my-stage").with(|command, folder| {
         let folder = folder.join("workbench/checkpoints/small");
         fs::create_dir_all(&folder).expect("a folder");
@@ -304,9 +311,12 @@ fn the_first_missed_checkpoint_is_explained_but_the_sweep_decides() {
     assert!(headline.starts_with("Checkpoint 2 of 3 (a peer) is not reached. "), "{headline}");
     assert!(watch.get("/report?1").contains("2-a-peer.toml"));
 
+    watch.save("broken");
+    watch.wait_for("broken");
     watch.save("forwards");
-    assert_eq!(watch.wait_for("valid")["next"], "large");
+    assert_eq!(watch.wait_for("invalid")["next"], Json::Null);
     let stdout = watch.end().stdout;
+    assert!(!stdout.contains("meets"), "{stdout}");
     let mut rest = stdout.as_str();
     for words in [
         "Checkpoint 1 of 3 (one node) is reached.",
@@ -315,10 +325,53 @@ fn the_first_missed_checkpoint_is_explained_but_the_sweep_decides() {
         "make simulate MODULE=my-stage SCENARIO=workbench/checkpoints/small/2-a-peer.toml SEED=",
         "Checkpoint 2 of 3 (a peer) is reached.",
         "Checkpoint 3 of 3 (a cut) is not reached.",
-        "my-stage meets small",
+        "No run of the sweep fails, but the challenge also needs this checkpoint.",
     ] {
         (_, rest) = rest.split_once(words).unwrap_or_else(|| panic!("{words}: {stdout}"));
     }
+}
+
+fn write_rule_tests(folder: &Path, script: &str) {
+    fs::create_dir_all(folder.join("my-stage/tests")).expect("a folder");
+    fs::write(folder.join("my-stage/tests/rules.rs"), script).expect("a file");
+}
+
+fn a_challenge_is_met_only_if_no_rule_test_fails() {
+    let watch = Watch::of(launcher("forwards", "--challenge my-stage").with(|command, folder| {
+        write_rule_tests(folder, "echo Broken: a rule of $WORKBENCH_RULES_OF; exit 101");
+        command
+    }));
+    let state = watch.wait_for("invalid");
+    assert_eq!(state["headline"], "All runs are valid, but a rule test fails.");
+    assert_eq!(state["next"], Json::Null);
+
+    write_rule_tests(&watch.folder, "(");
+    watch.wait_for("broken");
+    write_rule_tests(&watch.folder, "echo Not tested: a rule; echo Rules: 1 not tested.");
+    assert_eq!(watch.wait_for("valid")["next"], "large");
+    let stdout = watch.end().stdout;
+    let (before, after) = stdout.split_once("my-stage meets small").expect("a success");
+    assert!(before.contains("Broken: a rule of small\n"), "{stdout}");
+    assert!(before.contains("the rule tests do not compile"), "{stdout}");
+    assert!(after.contains(" s. Rules: 1 not tested.\n"), "{stdout}");
+    assert!(after.contains("\nNot tested: a rule\n"), "{stdout}");
+}
+
+fn progress_counts_checkpoints_and_rule_tests() {
+    let launcher =
+        in_workspace("forwards", "progress --programs . --seeds 2").with(|command, folder| {
+            write_rule_tests(folder, "exit 101");
+            let folder = folder.join("workbench/checkpoints/large");
+            let scenario = "workload = 'broadcast'\nnode-count = 2\nsteps = [\
+                        { at = 0, partition = 'n0 | n1' }, \
+                        { at = 0, node = 'n0', op = 'broadcast', value = 0 }]";
+            fs::create_dir_all(&folder).expect("a folder");
+            fs::write(folder.join("1-a-cut.toml"), scenario).expect("a file");
+            command
+        });
+    let stdout = launcher.run().stdout;
+    assert!(stdout.contains("small   my-stage fails its rule tests\n"), "{stdout}");
+    assert!(stdout.contains("large   my-stage misses a checkpoint: a cut\n"), "{stdout}");
 }
 
 fn enter_continues_to_the_next_challenge() {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use tokio::process::Command;
 use workbench_make::build::{Build, Profile, simulation_of};
-use workbench_make::own_stage::touch_replaced_files;
+use workbench_make::own_stage::{rule_test_command, touch_replaced_files};
 use workbench_make::workspace::{StageCrate, Workspace};
 use world::error::{Error, WRONG_ARGUMENTS};
 
@@ -29,6 +29,15 @@ pub struct StageProgram {
     pub simulate: PathBuf,
 }
 
+/// The result of a stage's rule tests, with what they or the compiler printed.
+pub enum RuleTests {
+    Absent,
+    DoNotCompile(String),
+    Failed(String),
+    /// No test failed. The last line summarises the results.
+    Succeeded(String),
+}
+
 impl StageProgram {
     /// If no path is given, the executable is expected in cargo's default folder.
     pub fn of(stage: String, simulate: Option<PathBuf>) -> StageProgram {
@@ -43,6 +52,21 @@ impl StageProgram {
         let colour = if child::has_colour() { "always" } else { "never" };
         let build = Build::simulation(&stage_crate(&self.stage).package, Profile::Dev);
         child::run(&mut build.command(&["--quiet", "--color", colour]).into()).await
+    }
+
+    /// Builds the stage's rule tests, and runs them for a challenge.
+    pub async fn test_rules(&self, challenge: &str) -> Result<RuleTests, Error> {
+        let command = || rule_test_command(Path::new(""), &stage_crate(&self.stage), challenge);
+        let Some((build, test)) = command().zip(command()) else { return Ok(RuleTests::Absent) };
+        let built = child::run(Command::from(build).arg("--no-run")).await?;
+        if !built.status.success() {
+            return Ok(RuleTests::DoNotCompile(built.stderr));
+        }
+        let Finished { status, stderr, .. } = child::run(&mut test.into()).await?;
+        // Cargo repeats the compiler's warnings, and adds a line of its own after a failure.
+        let lines = stderr.strip_prefix(&built.stderr).unwrap_or(&stderr).split_inclusive('\n');
+        let text = lines.filter(|line| !line.contains("test failed, to rerun")).collect();
+        Ok(if status.success() { RuleTests::Succeeded(text) } else { RuleTests::Failed(text) })
     }
 
     /// Passes the program a [`Question`](crate::lab::Question) from the lab's web page. Returns the JSON answer.

@@ -33,6 +33,8 @@ pub struct RoundSetup {
     pub flags: Vec<String>,
     /// A label such as `broadcast-3b with --loss 0.2`. `None` if no tutorial challenge matches the flags.
     pub challenge: Option<String>,
+    /// The name of that tutorial challenge.
+    pub listed: Option<String>,
     pub next: Option<NextChallenge>,
     pub checkpoints: Vec<Checkpoint>,
 }
@@ -90,7 +92,7 @@ impl Curriculum {
         });
         let challenge = Some(format!("{}{with}{}", listed.name, more.join(" ")));
         let checkpoints = Checkpoint::of_challenge(Path::new(""), &listed.name)?;
-        Ok(RoundSetup { flags, challenge, next, checkpoints })
+        Ok(RoundSetup { flags, challenge, listed: Some(listed.name.clone()), next, checkpoints })
     }
 
     /// What the user must type to start `next`: a command for another stage, or the `--challenge` flag for a program.
@@ -117,12 +119,15 @@ impl Curriculum {
     }
 
     /// Switches to `challenge`. If the stage's `Cargo.toml` refers to a challenge, also updates that file, so that
-    /// other commands use the new challenge.
+    /// other commands use the new challenge, and adds that challenge's rule tests.
     ///
     /// Fails if that file cannot be read or written.
     pub fn continue_to(&mut self, challenge: &str) -> Result<(), Error> {
         let name = match &self.stage {
-            Some(stage) if set_challenge(Path::new(""), stage, challenge)? => stage,
+            Some(stage) if set_challenge(Path::new(""), stage, challenge)? => {
+                challenge::add_rule_tests(Path::new(""), stage, challenge)?;
+                stage
+            }
             _ => challenge,
         };
         self.challenge = Some(name.to_owned());

@@ -55,21 +55,26 @@ impl<O: Observer> Round<'_, O> {
         }))
     }
 
-    /// Shows a missed checkpoint, and then sweeps until a run fails. Returns the round's outcome, or `None` if every run
-    /// is valid: checkpoints only guide the user, and the sweep alone decides whether a stage meets its challenge.
+    /// Shows a missed checkpoint, and then sweeps until a run fails. Even if none does, the challenge isn't met.
     pub(super) async fn sweep_after_miss(
         &self,
         missed: RoundOutcome,
-        swept: &mut Swept,
-    ) -> Result<Option<RoundOutcome>, Error> {
+    ) -> Result<RoundOutcome, Error> {
         self.observer.explained(&missed);
-        if let Err(why) = self.sweep(swept, self.seeds).await? {
-            return Ok(Some(RoundOutcome::broken("The sweep did not finish.", why)));
+        let mut swept = Swept::default();
+        if let Err(why) = self.sweep(&mut swept, self.seeds).await? {
+            return Ok(RoundOutcome::broken("The sweep did not finish.", why));
         }
-        let Some(failing) = &swept.failure else { return Ok(None) };
         // The terminal has already shown this text. The web page needs it only if there is no report to show.
         let mut text = if missed.report.is_some() { String::new() } else { missed.text };
-        text += &format!("The whole challenge fails too: {}\n", self.reproduce(failing.seed));
-        Ok(Some(RoundOutcome { text, ..missed }))
+        text += &match &swept.failure {
+            Some(failing) => {
+                format!("The whole challenge fails too: {}\n", self.reproduce(failing.seed))
+            }
+            None => {
+                "No run of the sweep fails, but the challenge also needs this checkpoint.\n".into()
+            }
+        };
+        Ok(RoundOutcome { text, ..missed })
     }
 }

@@ -1,10 +1,12 @@
 //! One *round*: the work that `watch` does after each change to a Rust stage or to a program given with `--bin`.
 //!
 //! A round *sweeps*: it runs many seeds. At the first failure, it pauses the sweep to shrink and report the failure. A
-//! stage's round first builds the stage, runs its challenge's checkpoints, and shows the run of one seed. A program's
-//! round starts with the sweep, because its runs take real time, and a sweep runs many at once.
+//! stage's round first builds the stage, runs its challenge's checkpoints, and shows the run of one seed. It ends with
+//! the stage's rule tests. A program's round starts with the sweep, because its runs take real time, and a sweep
+//! runs many at once.
 
 mod checkpoints;
+mod rules;
 
 use std::fs;
 use std::ops::ControlFlow;
@@ -83,13 +85,11 @@ impl<O: Observer> Round<'_, O> {
             fs::remove_dir_all(&store).map_err(Error::path("remove", &store))?;
         }
 
-        let mut swept = Swept::default();
         if let Some(mut missed) = self.first_missed_checkpoint().await? {
             missed.text.insert_str(0, &warnings);
-            if let Some(outcome) = self.sweep_after_miss(missed, &mut swept).await? {
-                return Ok(outcome);
-            }
+            return self.sweep_after_miss(missed).await;
         }
+        let mut swept = Swept::default();
         if let Err(why) = self.sweep(&mut swept, 1).await? {
             return Ok(RoundOutcome::broken("The simulation did not finish.", why));
         }
@@ -107,7 +107,8 @@ impl<O: Observer> Round<'_, O> {
         }
         let Some(first) = swept.failure.as_ref().map(|failure| failure.seed) else {
             let took = Took { building, sweeping: swept.took };
-            return Ok(self.conclude(valid, &swept, &took.to_string()));
+            let outcome = self.conclude(valid, &swept, &took.to_string());
+            return self.with_rule_tests(stage, outcome).await;
         };
         self.explain_and_count(swept, &built, &warnings, |swept| {
             let ((valid, failed), sweeping) = (swept.tally.counts(), swept.took);
