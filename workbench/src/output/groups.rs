@@ -54,7 +54,7 @@ pub struct FailedRuns {
     pub details: Option<String>,
 }
 
-const NO_PARTITION: &str = "no partition";
+pub(super) const NO_PARTITION: &str = "no partition";
 
 /// Valid runs that had the same kinds of faults. Runs that had only partitions are grouped by partition shape.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

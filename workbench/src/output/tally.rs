@@ -9,7 +9,7 @@ use world::error::NO_VERDICT;
 use world::text::counted;
 use world::workload::Paragraph;
 
-use super::groups::RunGroups;
+use super::groups::{NO_PARTITION, RunGroups};
 use super::rows::Rows;
 use super::seed_outcome::SeedOutcome;
 use super::sweep_numbers::{Spread, SweepNumbers};
@@ -219,15 +219,17 @@ impl Tally {
         groups.map(|group| format!("{} with {}", counted(group.runs, "run"), group.with)).collect()
     }
 
-    /// If all valid runs had the same kind of faults, returns a row about these runs and why they may have passed.
+    /// If all valid runs with faults had the same kind, returns rows about the valid runs and why they may have passed.
     fn passed(&self) -> String {
-        let mut rows = Rows::default();
-        let (runs, _) = self.counts();
-        if let [group] = self.groups.passed()[..] {
-            let (runs, luck) = (counted(runs, "run"), self.groups.why_passed(group));
+        let (mut rows, mut groups) = (Rows::default(), self.groups.passed());
+        if groups.iter().filter(|group| group.with != NO_PARTITION).count() > 1 {
+            groups.clear();
+        }
+        for (label, group) in ["Passed", ""].into_iter().zip(groups) {
+            let (runs, luck) = (counted(group.runs, "run"), self.groups.why_passed(group));
             let luck = if luck.is_empty() { luck } else { format!(": {luck}") };
             let (with, first) = (group.partitions(), group.first);
-            rows.add("Passed", format!("{runs} with {with}, the first with seed {first}{luck}"));
+            rows.add(label, format!("{runs} with {with}, the first with seed {first}{luck}"));
         }
         rows.to_string()
     }

@@ -7,10 +7,15 @@ use world::checker::Verdict;
 
 use crate::make;
 
-/// Mutations that fail only in large runs. Random IDs need hundreds of operations to collide, and which messages
+/// Mutations that fail only in large runs. Some IDs need many operations to collide, and which messages
 /// are lost depends on how many were sent before. An overload needs more than a second of work.
-const NEED_MANY: [&str; 4] =
-    ["ids-random-32-bits", "log-retries-all", "eager-retries", "overload-large-window"];
+const NEED_MANY: [&str; 5] = [
+    "ids-no-separator",
+    "ids-random-32-bits",
+    "log-retries-all",
+    "eager-retries",
+    "overload-large-window",
+];
 
 /// How many seeds are tried until one fails.
 const SEEDS: u64 = 10;
