@@ -8,7 +8,8 @@ use std::path::Path;
 
 use super::manifest::Manifest;
 use super::name::{crate_name, package_rejection};
-use super::new::{files, is_crate_name_a_module, read, rename, write};
+use super::new::{files, is_crate_name_a_module};
+use super::source::{read, rename, write};
 use crate::error::{MakeError, reject};
 use crate::workspace::{StageCrate, Workspace};
 

@@ -9,12 +9,14 @@ mod packages;
 mod remove;
 mod replaced;
 mod rule_tests;
+mod source;
 
 pub use copies::rename_copies;
 pub use name::crate_name;
+pub(crate) use new::files;
 pub use new::{NewStage, workload_code};
-pub(crate) use new::{files, rename};
 pub use remove::remove;
 pub use replaced::touch_replaced_files;
 #[doc(hidden)]
 pub use rule_tests::{CHALLENGE_VARIABLE, add_rule_tests, rule_test_command};
+pub(crate) use source::rename;

@@ -8,6 +8,7 @@ use super::manifest::Manifest;
 use super::modified;
 use super::name::{crate_name, rejection};
 use super::rule_tests::{RULE_TESTS, add_rule_tests, has_rule_tests};
+use super::source::{read, rename, write};
 use crate::error::{MakeError, reject};
 use crate::workspace::{
     CHALLENGE_TEST, PACKAGE_PREFIX, STARTER, Solution, StageCrate, WORKLOAD_FILE, Workspace,
@@ -221,22 +222,6 @@ pub(super) fn is_crate_name_a_module(root: &Path, stage: &StageCrate, file: &Pat
     file.starts_with("src") && !is_program && (has_module(";") || has_module(" {"))
 }
 
-/// Renames the crate `old` at the start of Rust paths. Renaming `echo` changes `echo::Server`, but not `a::echo::X`.
-pub(crate) fn rename(source: &str, old: &str, new: &str) -> String {
-    let path = format!("{old}::");
-    let is_part = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
-    let mut renamed = String::with_capacity(source.len());
-    let mut rest = source;
-    while let Some(at) = rest.find(&path) {
-        let (before, after) = rest.split_at(at);
-        renamed.push_str(before);
-        let is_inside = renamed.ends_with(is_part);
-        renamed.push_str(if is_inside { old } else { new });
-        rest = &after[old.len()..];
-    }
-    renamed + rest
-}
-
 /// The type that implements `Workload` in `source`.
 fn workload_type(source: &str) -> Option<String> {
     Some(source.split_once("Workload for ")?.1.split_whitespace().next()?.to_owned())
@@ -274,29 +259,4 @@ fn the_challenge_is_met_with_every_seed() {{
 }}
 "
     )
-}
-
-pub(super) fn read(path: &Path) -> Result<String, MakeError> {
-    fs::read_to_string(path).map_err(MakeError::path("read", path))
-}
-
-pub(super) fn write(path: &Path, text: &str) -> Result<(), MakeError> {
-    let folder = path.parent().unwrap_or(Path::new(""));
-    fs::create_dir_all(folder)
-        .and_then(|()| fs::write(path, text))
-        .map_err(MakeError::path("write", path))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::rename;
-
-    #[test]
-    fn only_paths_that_start_with_the_crate_are_renamed() {
-        let source = "use echo::Server;\nuse workload::echo::Check;\nrun::<echo::Server>(\"echo\");\n\
-                      my_echo::x(echo::y);\n";
-        let renamed = "use mine::Server;\nuse workload::echo::Check;\nrun::<mine::Server>(\"echo\");\n\
-                       my_echo::x(mine::y);\n";
-        assert_eq!(rename(source, "echo", "mine"), renamed);
-    }
 }

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use super::manifest::Manifest;
 use super::name::crate_name;
-use super::new::{read, rename, write};
+use super::source::{read, rename, write};
 use crate::build::cargo;
 use crate::error::MakeError;
 use crate::workspace::StageCrate;
