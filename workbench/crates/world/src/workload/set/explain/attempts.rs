@@ -13,7 +13,7 @@ const GAPS: usize = 4;
 
 /// The attempts to send one value to one node before its read, by sender and by the field that held the value.
 #[derive(Default)]
-pub(super) struct Attempts(BTreeMap<(usize, FieldId), Latest>);
+pub(super) struct SendAttempts(BTreeMap<(usize, FieldId), Latest>);
 
 /// The times of the last few attempts, in order.
 #[derive(Default)]
@@ -28,7 +28,7 @@ impl Latest {
     }
 }
 
-impl Attempts {
+impl SendAttempts {
     pub fn add(&mut self, sender: usize, fields: impl Iterator<Item = FieldId>, sent: Time) {
         fields.for_each(|field| self.0.entry((sender, field)).or_default().add(sent));
     }

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use fixedbitset::FixedBitSet;
 use serde::{Deserialize, Serialize};
 
-use super::attempts::Attempts;
+use super::attempts::SendAttempts;
 use super::backlog::{Backlogs, Delivery};
 use super::content::{FieldId, FieldIds, MessageContent};
 use crate::compact::{CollectCompact, IndexMap};
@@ -93,7 +93,7 @@ pub struct SentValues<'a> {
     /// When each node was last sent a string that looks encoded.
     opaque: IndexMap<usize, Time>,
     backlogs: Backlogs,
-    attempts: BTreeMap<Miss, Attempts>,
+    attempts: BTreeMap<Miss, SendAttempts>,
     /// The values that were never forwarded by the node that held them. See [`Self::read`].
     pub unsent: BTreeMap<usize, Holder>,
 }
