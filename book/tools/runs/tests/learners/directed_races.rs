@@ -8,7 +8,7 @@ use workbench::simulation::judge_run;
 use workbench::{Stage, Verdict};
 use world::plan::scenario::{Action, ScenarioFile};
 
-use super::{Is, WATCHED, solutions};
+use super::{Is, Solution, Table, WATCHED, solutions};
 
 fn options(challenge: &str, more: &str) -> Options {
     book_runs::workloads::define_all();
@@ -105,4 +105,27 @@ fn each_race_finds_its_bug_in_3c_and_shrinks_it_to_three_operations() {
         let seed = first_seed(&wrong.options(), race).unwrap();
         assert!(wrong.smallest(seed) <= 3, "{}", wrong.name());
     }
+}
+
+#[test]
+#[ignore = "takes minutes: for whoever changes a directed race"]
+fn right_solutions_pass_the_races_of_a_thousand_seeds() {
+    let mut table = Table { solutions: solutions(&[Is::Right]), ..Table::default() };
+    for (challenge, names) in [
+        ("echo", "counting-echo slow-echo"),
+        ("broadcast-3c", "anti-entropy patient batches"),
+        ("counter", "gossip-counter"),
+        ("kafka-5b", "remembering-log"),
+        ("kafka-5c", "copied-log"),
+    ] {
+        table.challenge(challenge);
+        names.split(' ').for_each(|name| table.right(name, named(name)));
+    }
+    let has_races =
+        |right: &&Solution| right.options().for_seed(9).introduction().contains("the race");
+    let blamed = table.solutions.iter().filter(has_races).filter_map(|right| {
+        let run = right.first_failing((4..1_000).step_by(5))?;
+        Some(format!("{}: seed {}: {}\n", right.name(), run.seed, run.reason()))
+    });
+    assert_eq!(blamed.collect::<String>(), "");
 }
