@@ -8,7 +8,7 @@ use super::{Claim, Cluster, MAX_MESSAGES, NODES, PATIENCE, RequestId, list};
 use crate::rule::{Outcome, assume, outcome_of};
 
 /// A candidate may need several elections to catch up with its voters' terms.
-const MAX_ELECTIONS: usize = 8;
+const MIN_ATTEMPTS: usize = 8;
 /// A leader may need a heartbeat for each entry while it looks for the end of a follower's log.
 const MAX_HEARTBEATS: usize = 60;
 
@@ -67,7 +67,10 @@ impl Cluster {
     pub fn campaign(&mut self, node: &str, voters: &[&str]) -> Option<Vec<Message>> {
         let wins = self.wins(node);
         self.note(format!("{node} can reach {}, and its clock runs.", list(voters)));
-        for _ in 0..MAX_ELECTIONS {
+        // An attempt may only resend the requests of a lost election, so allow enough time too.
+        let (mut attempts, deadline) = (0, self.now(node) + PATIENCE);
+        while attempts < MIN_ATTEMPTS || self.now(node) < deadline {
+            attempts += 1;
             self.in_flight.clear();
             self.sends_within(node, PATIENCE);
             let mut undelivered = vec![];
