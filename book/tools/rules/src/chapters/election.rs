@@ -113,7 +113,20 @@ fn a_later_term_in_a_reply_deposes_the_leader(cluster: &mut Cluster) {
 /// If n1 forgets its vote, n0 and n2 claim the same term.
 fn a_restarted_voter_elects_no_second_leader(cluster: &mut Cluster) {
     cluster.start_raft(3);
-    cluster.elect("n0", &["n1"]);
-    cluster.restart("n1");
-    cluster.elect("n2", &["n1"]);
+    if cluster.has_pre_vote() {
+        // n2 must pass its pre-vote before n0 starts the term.
+        cluster.isolate("n1");
+        cluster.time_out("n2");
+        cluster.round_trip("n2", "n1");
+        let vote_request = cluster.delay("n2", "n1");
+        cluster.elect("n0", &["n1"]);
+        cluster.restart("n1");
+        cluster.isolate("n1");
+        cluster.deliver(&vote_request);
+        cluster.exchange("n2", &["n1"]);
+    } else {
+        cluster.elect("n0", &["n1"]);
+        cluster.restart("n1");
+        cluster.elect("n2", &["n1"]);
+    }
 }

@@ -34,6 +34,20 @@ impl Cluster {
         self.replicate("n0", &NODES[1..size]);
     }
 
+    /// Whether an election takes two round trips.
+    pub fn has_pre_vote(&mut self) -> bool {
+        let mut trial = Cluster::new(self.subject.clone(), self.seeds.next_u64());
+        let outcome = outcome_of(|| {
+            trial.start(3);
+            trial.isolate("n1");
+            trial.time_out("n0");
+            trial.round_trip("n0", "n1");
+            assume(trial.wins("n0") == 0, "One round trip is enough.");
+            trial.round_trip("n0", "n1");
+        });
+        outcome == Outcome::Passed && trial.wins("n0") == 1
+    }
+
     /// How many elections a node has won.
     pub fn wins(&self, node: &str) -> usize {
         let is_win =

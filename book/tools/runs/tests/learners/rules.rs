@@ -65,6 +65,7 @@ fn a_bug_breaks_the_rule_that_forbids_it() {
         (registers(&[Paxos, PromisesNotSaved]), "a_promise_holds_even_after_a_restart"),
         (raft(&[NoHeartbeats]), "a_leader_keeps_sending_heartbeats"),
         (raft(&[VoteNotSaved]), "a_restarted_voter_elects_no_second_leader"),
+        (raft(&[PreVote, VoteNotSaved]), "a_restarted_voter_elects_no_second_leader"),
         (raft(&[StaleLogMayLead]), "a_candidate_without_a_committed_transaction_loses"),
         (raft(&[LongerLogWins]), "a_later_term_beats_a_higher_index"),
         (raft(&[TruncatesAtEveryAppend]), "a_follower_keeps_what_it_has_acknowledged"),
