@@ -41,6 +41,8 @@ fn report(subject: &Subject, rules: &[&Rule]) -> ExitCode {
             Outcome::Broken(story) => {
                 eprintln!("Broken: {rule}\n\n{story}\n");
                 eprintln!("The test is `{}` in {}.", rule.name, rule.file);
+                eprintln!("It assumes the chapter's protocol, and no state in statics.");
+                eprintln!("If your design differs on purpose, delete your stage's tests/rules.rs.");
                 return ExitCode::FAILURE;
             }
         }

@@ -107,7 +107,8 @@ fn a_later_term_in_a_reply_deposes_the_leader(cluster: &mut Cluster) {
     // Check that nothing else keeps n0 from winning.
     cluster.restart("n0");
     cluster.elect("n0", &["n2"]);
-    require(has_stepped_down, "n2's replies should have deposed n0, but only the restart did.");
+    let why = "Only the restart deposed n0. Does n2 reply with its term, and does n0 adopt it?";
+    require(has_stepped_down, why);
 }
 
 /// If n1 forgets its vote, n0 and n2 claim the same term.
