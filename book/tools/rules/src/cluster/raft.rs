@@ -8,7 +8,7 @@ use super::{Claim, Cluster, MAX_MESSAGES, NODES, PATIENCE, RequestId, list};
 use crate::rule::{Outcome, assume, outcome_of};
 
 /// A candidate may need several elections to catch up with its voters' terms.
-const MAX_ELECTIONS: usize = 8;
+const MIN_ATTEMPTS: usize = 8;
 /// A leader may need a heartbeat for each entry while it looks for the end of a follower's log.
 const MAX_HEARTBEATS: usize = 60;
 
@@ -32,6 +32,20 @@ impl Cluster {
         self.start_raft(size);
         self.elect("n0", &NODES[1..size]);
         self.replicate("n0", &NODES[1..size]);
+    }
+
+    /// Whether an election takes two round trips.
+    pub fn has_pre_vote(&mut self) -> bool {
+        let mut trial = Cluster::new(self.subject.clone(), self.seeds.next_u64());
+        let outcome = outcome_of(|| {
+            trial.start(3);
+            trial.isolate("n1");
+            trial.time_out("n0");
+            trial.round_trip("n0", "n1");
+            assume(trial.wins("n0") == 0, "One round trip is enough.");
+            trial.round_trip("n0", "n1");
+        });
+        outcome == Outcome::Passed && trial.wins("n0") == 1
     }
 
     /// How many elections a node has won.
@@ -67,7 +81,10 @@ impl Cluster {
     pub fn campaign(&mut self, node: &str, voters: &[&str]) -> Option<Vec<Message>> {
         let wins = self.wins(node);
         self.note(format!("{node} can reach {}, and its clock runs.", list(voters)));
-        for _ in 0..MAX_ELECTIONS {
+        // An attempt may only resend the requests of a lost election, so allow enough time too.
+        let (mut attempts, deadline) = (0, self.now(node) + PATIENCE);
+        while attempts < MIN_ATTEMPTS || self.now(node) < deadline {
+            attempts += 1;
             self.in_flight.clear();
             self.sends_within(node, PATIENCE);
             let mut undelivered = vec![];
