@@ -35,7 +35,7 @@ fn partial_servers(challenge: &str) -> Option<Vec<Program>> {
         return Some(vec![
             raft(&[KeepsVoteInNewTerm, NoForwarding, NoDisk]),
             raft(&[NoHeartbeats, NoForwarding, NoDisk]),
-            raft(&[NoDisk]),
+            raft(&[NoHeartbeats, NoForwarding]),
         ]);
     }
     Some(Vec::from(match challenge {
