@@ -161,7 +161,7 @@ impl ProgressArguments {
             return Ok(Err(failure));
         }
         for checkpoint in Checkpoint::of_challenge(Path::new(""), &challenge.name)? {
-            if !reaches(program, &checkpoint).await? {
+            if program.follows_its_chapter() && !reaches(program, &checkpoint).await? {
                 return Ok(Err(Failure::MissesCheckpoint(checkpoint.name)));
             }
         }

@@ -25,6 +25,7 @@ crate::tests![
     the_first_missed_checkpoint_is_explained_and_fails_the_challenge,
     a_challenge_is_met_only_if_no_rule_test_fails,
     progress_counts_checkpoints_and_rule_tests,
+    deleting_the_rule_tests_also_turns_off_the_checkpoints,
     valid_runs_that_may_mislead_say_so,
     a_storm_is_reported_at_once,
     a_server_may_print,
@@ -357,10 +358,12 @@ fn a_challenge_is_met_only_if_no_rule_test_fails() {
     assert!(after.contains("\nNot tested: a rule\n"), "{stdout}");
 }
 
-fn progress_counts_checkpoints_and_rule_tests() {
+/// The output of `progress` for a stage with failing rule tests and a missed checkpoint, after a `change` to its folder.
+fn progress_after(change: fn(&Path)) -> String {
     let launcher =
         in_workspace("forwards", "progress --programs . --seeds 2").with(|command, folder| {
             write_rule_tests(folder, "exit 101");
+            change(&folder.join("my-stage"));
             let folder = folder.join("workbench/checkpoints/large");
             let scenario = "workload = 'broadcast'\nnode-count = 2\nsteps = [\
                         { at = 0, partition = 'n0 | n1' }, \
@@ -369,7 +372,21 @@ fn progress_counts_checkpoints_and_rule_tests() {
             fs::write(folder.join("1-a-cut.toml"), scenario).expect("a file");
             command
         });
-    let stdout = launcher.run().stdout;
+    launcher.run().stdout
+}
+
+fn deleting_the_rule_tests_also_turns_off_the_checkpoints() {
+    let stdout = progress_after(|stage| {
+        fs::remove_file(stage.join("tests/rules.rs")).expect("a file");
+        let manifest = fs::read_to_string(stage.join("Cargo.toml")).expect("a manifest");
+        fs::write(stage.join("Cargo.toml"), manifest + "\n[dev-dependencies.book-rules]\n")
+            .expect("a file");
+    });
+    assert!(stdout.contains("large   my-stage meets it\n"), "{stdout}");
+}
+
+fn progress_counts_checkpoints_and_rule_tests() {
+    let stdout = progress_after(|_| {});
     assert!(stdout.contains("small   my-stage fails its rule tests\n"), "{stdout}");
     assert!(stdout.contains("large   my-stage misses a checkpoint: a cut\n"), "{stdout}");
 }

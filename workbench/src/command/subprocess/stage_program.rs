@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use tokio::process::Command;
 use workbench_make::build::{Build, Profile, simulation_of};
-use workbench_make::own_stage::{rule_test_command, touch_replaced_files};
+use workbench_make::own_stage::{has_opted_out, rule_test_command, touch_replaced_files};
 use workbench_make::workspace::{StageCrate, Workspace};
 use world::error::{Error, WRONG_ARGUMENTS};
 
@@ -52,6 +52,11 @@ impl StageProgram {
         let colour = if child::has_colour() { "always" } else { "never" };
         let build = Build::simulation(&stage_crate(&self.stage).package, Profile::Dev);
         child::run(&mut build.command(&["--quiet", "--color", colour]).into()).await
+    }
+
+    /// Whether the chapter's checkpoints apply. Deleting the rule tests opts out of them too.
+    pub fn follows_its_chapter(&self) -> bool {
+        !has_opted_out(Path::new(""), &stage_crate(&self.stage))
     }
 
     /// Builds the stage's rule tests, and runs them for a challenge.

@@ -91,7 +91,12 @@ impl Curriculum {
             NextChallenge { name: next.name.clone(), command: (!is_for_same_server).then(command) }
         });
         let challenge = Some(format!("{}{with}{}", listed.name, more.join(" ")));
-        let checkpoints = Checkpoint::of_challenge(Path::new(""), &listed.name)?;
+        // With more flags, such as `--no-cas`, the user may no longer require what a checkpoint tests.
+        let checkpoints = if more.is_empty() {
+            Checkpoint::of_challenge(Path::new(""), &listed.name)?
+        } else {
+            vec![]
+        };
         Ok(RoundSetup { flags, challenge, listed: Some(listed.name.clone()), next, checkpoints })
     }
 

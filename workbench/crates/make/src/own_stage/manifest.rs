@@ -84,7 +84,12 @@ impl Manifest {
     }
 
     pub fn has_challenge(&self) -> bool {
-        STAGE_TABLE.split('.').chain(["flags"]).try_fold(self.0.as_item(), Item::get).is_some()
+        self.contains(&format!("{STAGE_TABLE}.flags"))
+    }
+
+    /// Whether there is a value at a dotted path.
+    pub fn contains(&self, path: &str) -> bool {
+        path.split('.').try_fold(self.0.as_item(), Item::get).is_some()
     }
 
     /// Sets `previous`, the stage to compare with.

@@ -18,5 +18,5 @@ pub use new::{NewStage, workload_code};
 pub use remove::remove;
 pub use replaced::touch_replaced_files;
 #[doc(hidden)]
-pub use rule_tests::{CHALLENGE_VARIABLE, add_rule_tests, rule_test_command};
+pub use rule_tests::{CHALLENGE_VARIABLE, add_rule_tests, has_opted_out, rule_test_command};
 pub(crate) use source::rename;

@@ -85,7 +85,9 @@ impl<O: Observer> Round<'_, O> {
             fs::remove_dir_all(&store).map_err(Error::path("remove", &store))?;
         }
 
-        if let Some(mut missed) = self.first_missed_checkpoint().await? {
+        if stage.follows_its_chapter()
+            && let Some(mut missed) = self.first_missed_checkpoint().await?
+        {
             missed.text.insert_str(0, &warnings);
             return self.sweep_after_miss(missed).await;
         }
