@@ -136,7 +136,8 @@ fn flags_of(challenge: &str) -> String {
     let lines =
         include_str!("../../../../challenges.mk").lines().filter_map(|line| line.split_once('='));
     let own = lines.filter(|(name, _)| name.trim().trim_end_matches("_targets") == challenge);
-    own.map(|(_, flags)| flags).collect()
+    // Older commits don't know every race, and all builds must do the same work. `--races` is a line's last flag.
+    own.filter_map(|(_, flags)| flags.split(" --races").next()).collect()
 }
 
 fn sweep(program: &str, challenge: &str, seeds: u32, flags: &str) -> Command {
