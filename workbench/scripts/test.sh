@@ -160,7 +160,9 @@ build_simulation() { (CARGO="${CARGO:-cargo} $many_servers" && export CARGO && m
 test_first_pages() {
     cargo build $many_servers --package workbench --features allocator
     for stage in $top_level_stages; do build_simulation "$stage"; done
-    cargo_test browser-tests $unoptimised --test browser -- report::the_verdict start_here::
+    for filter in report::the_verdict start_here::; do
+        cargo_test browser-tests $unoptimised --test browser -- "$filter"
+    done
 }
 
 test_in_browser() {
