@@ -17,7 +17,7 @@ const PERIOD: u64 = 5;
 /// The flags that a directed race would override.
 const REPLACED: [&str; 4] = ["rate", "time_limit", "nemesis_interval", "reset-nemesis"];
 
-/// The final reads come this long after `--max-staleness` has passed.
+/// The final reads start this long after `--max-staleness` has passed.
 const STALENESS_MARGIN: Duration = Duration::from_millis(200);
 
 impl Options {
@@ -54,7 +54,8 @@ impl Options {
         // The race plans its own requests and faults.
         (self.time_limit, self.rate, self.nemesis_interval) = (race.time_limit(seed), 0.0, None);
         self.remove_cost_limits();
-        // Nothing is read between the heal and the final reads, so those reads must test a limit on staleness.
+        // With a limit on staleness, the nodes need less time to recover. This doesn't enforce that limit, because keys
+        // that differ are read again.
         if let (QuietPartition | StretchedPartition, Some(millis)) =
             (race, self.workload_options.max_staleness)
         {

@@ -58,7 +58,7 @@ fn every_challenge_with_convergence_has_partitions_that_outlast_its_requests() {
 }
 
 #[test]
-fn the_final_reads_after_a_quiet_partition_test_the_limit_on_staleness() {
+fn a_limit_on_staleness_shortens_the_recovery_after_a_quiet_partition() {
     assert!(scenario(&options("txn-6b", ""), 4).contains("recovery-time = 2.2\n"));
     assert!(!scenario(&options("broadcast-3c", ""), 4).contains("recovery-time"));
 }
