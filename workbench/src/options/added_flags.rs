@@ -60,7 +60,7 @@ pub(crate) struct AddedFlags {
     /// lagging-consumers is for kafka, and unusual-values for echo and txn-rw-register. The other races need --churn and
     /// --consensus (not in Maelstrom)
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = Name::<NamedRace>::new(),
-        conflicts_with = "scenario", hide_possible_values = true, help_heading = FAULTS)]
+        hide_possible_values = true, help_heading = FAULTS)]
     #[serde(skip)]
     pub(super) races: Vec<NamedRace>,
 

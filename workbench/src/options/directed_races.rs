@@ -85,6 +85,20 @@ impl Options {
 mod tests {
     use super::Options;
 
+    /// A challenge's targets include its races, and users may add those targets to a scenario.
+    #[test]
+    fn races_in_a_scenario_get_a_note_instead_of_an_error() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, "workload = 'broadcast'").unwrap();
+        let path = file.path().to_str().unwrap();
+        let options =
+            Options::parse(["-w", "broadcast", "--scenario", path, "--races", "one-writer"])
+                .unwrap();
+        options.check().unwrap();
+        assert_eq!(options.without_effect(), ["--races has no effect on a scenario"]);
+        assert_eq!(options.for_seed(4), options);
+    }
+
     #[test]
     fn real_processes_get_a_quiet_partition_instead_of_a_stretched_one() {
         let options: Options = "-w broadcast --races stretched-partition --draw".parse().unwrap();

@@ -130,6 +130,8 @@ impl Options {
         let races = &self.added().races;
         if races.is_empty() || self.has_fault_flag() || self.drawing == Drawing::Done {
             vec![]
+        } else if self.scenario.is_some() {
+            vec!["--races has no effect on a scenario".into()]
         } else if self.is_drawing()
             || self.may_remove_cost_limits() && races.iter().all(|race| race.directed().is_some())
         {
