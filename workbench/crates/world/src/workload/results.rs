@@ -19,7 +19,6 @@ use super::checks::run_workload::RunWorkload;
 use super::checks::serving::{self, Serving};
 use super::checks::unanswered::FailureReasons;
 use super::checks::untested::Untested;
-use super::checks::vacuous::Vacuous;
 use super::checks::write_free_reads::WriteFreeReads;
 use super::checks::{Check, CombinedResults, bytes, costs, excuses};
 use super::explanation::clock_notes::mention_clocks;
@@ -281,7 +280,7 @@ impl Results {
         }
         self.add(Answers::check(input, self.verdict, needs_each_kind));
         if self.verdict == Verdict::Valid {
-            self.add(Vacuous::check(input.history));
+            self.add(Untested::vacuous(input.history));
         }
         self
     }

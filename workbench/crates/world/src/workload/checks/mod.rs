@@ -23,7 +23,6 @@ pub mod serving;
 pub mod silence;
 pub mod unanswered;
 pub mod untested;
-pub mod vacuous;
 pub mod write_free_reads;
 
 use std::any::Any;

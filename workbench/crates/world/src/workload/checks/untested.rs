@@ -16,6 +16,7 @@ use crate::record::classification::{Purpose, is_success, operations_for};
 use crate::record::final_reader;
 use crate::record::history::History;
 use crate::record::hottest_key::HottestKey;
+use crate::record::judgement::ObjectionKind;
 use crate::record::liveness::liveness_start;
 use crate::record::serving::{MustServe, ServingRecord, first_probe, has_judged_probes};
 use crate::record::steady_state::{DiskSizes, DiskWrites, Measurement};
@@ -24,6 +25,7 @@ use crate::workload::Input;
 
 #[derive(Debug)]
 pub struct Untested {
+    finding: Finding,
     /// Completes "Not tested: …".
     what: String,
     is_required: bool,
@@ -44,7 +46,14 @@ impl Untested {
             .or_else(|| unread_nodes(input))
             .or_else(|| recovery(input))
             .or_else(|| hot_key(history))?;
-        Some(Untested { what, is_required })
+        Some(Untested { finding: Finding::UNTESTED, what, is_required })
+    }
+
+    /// A *vacuous* pass: the checker of a custom workload says that it had nothing to judge.
+    pub fn vacuous(history: &History) -> Option<Untested> {
+        let objection = history.judgement()?.objection.as_ref();
+        let what = objection.filter(|it| it.kind == ObjectionKind::Untested)?.message.clone();
+        Some(Untested { finding: Finding::VACUOUS, what, is_required: false })
     }
 }
 
@@ -126,7 +135,7 @@ impl Check for Untested {
     }
 
     fn problem(&self) -> Option<(Finding, String)> {
-        Some((Finding::UNTESTED, format!("Not tested: {}", self.what)))
+        Some((self.finding, format!("Not tested: {}", self.what)))
     }
 
     fn row(&self) -> (&'static str, String) {
