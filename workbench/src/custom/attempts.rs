@@ -31,7 +31,7 @@ use super::client::Mailbox;
 use super::history::outcome_of;
 use super::{Client, Outcome, Workload, replies};
 
-const MAX_ATTEMPTS: u32 = 1_000;
+const MAX_ATTEMPTS: usize = 1_000;
 
 pub struct CustomClient<W: Workload> {
     nodes: Rc<[String]>,
@@ -46,15 +46,15 @@ struct Invocation<W: Workload> {
     f: &'static str,
     future: Pin<Box<dyn Future<Output = ()>>>,
     mailbox: Rc<RefCell<Mailbox<W>>>,
-    /// The routes of the first and the latest attempt, and the latest attempt's kind of request.
-    sent: Option<(Route, Route, &'static str)>,
-    attempts: u32,
-    /// Whether an attempt had the kind `f`. An operation may also consist of other kinds of request.
-    has_sent_own_kind: bool,
+    attempts: Vec<Attempt>,
     /// An attempt that may have taken effect.
     unknown: Option<Failure>,
-    /// The kind and the node of each attempt that has succeeded, and so may have had an effect.
-    successes: Vec<(&'static str, usize)>,
+}
+
+struct Attempt {
+    f: &'static str,
+    route: Route,
+    has_succeeded: bool,
 }
 
 impl<W: Workload> CustomClient<W> {
@@ -69,7 +69,7 @@ impl<W: Workload> CustomClient<W> {
             let has_given_up = operation.mailbox.borrow().has_given_up;
             let last = match last {
                 Ok(ClientStep::Done(Value::Json(response))) if has_given_up => {
-                    Err((Kind::Fail, gave_up(operation.attempts, &response)))
+                    Err((Kind::Fail, gave_up(&operation.attempts, &response)))
                 }
                 last => last,
             };
@@ -83,45 +83,35 @@ impl<W: Workload> CustomClient<W> {
             let failure = Failure::Malformed { text: format!("{kind}: {body}"), kind, body };
             return self.finish(Err((Kind::Info, failure)));
         };
-        if operation.attempts == MAX_ATTEMPTS {
+        if operation.attempts.len() == MAX_ATTEMPTS {
             return self.finish(Err((Kind::Info, Failure::Timeout)));
         }
-        operation.attempts += 1;
-        operation.has_sent_own_kind |= request.f == operation.f;
         let backoff = std::mem::take(&mut operation.mailbox.borrow_mut().backoff);
         let route = Route::new(node, backoff, timeout);
-        operation.sent = Some((operation.sent.map_or(route, |sent| sent.0), route, request.f));
+        operation.attempts.push(Attempt { f: request.f, route, has_succeeded: false });
         Ok(ClientStep::Send(body(request.f, request.value.as_ref())))
     }
 
     /// Decides the operation's outcome from its `last` attempt and the earlier ones.
     fn finish(&mut self, last: NextStep) -> NextStep {
-        let Some(Invocation { f, sent, unknown, successes, attempts, has_sent_own_kind, .. }) =
-            self.operation.take()
-        else {
+        let Some(Invocation { f, attempts, unknown, .. }) = self.operation.take() else {
             return last;
         };
         match (last, unknown) {
             (Ok(ClientStep::Done(Value::Json(response))), None)
-                if successes.iter().any(|(kind, _)| *kind == f)
-                    && sent.is_some_and(|(.., last)| last == f)
-                    && !replies::is_success::<W>(f, &response) =>
+                if attempts.iter().any(|it| it.f == f && it.has_succeeded)
+                    && attempts.last().is_some_and(|it| it.f == f && !it.has_succeeded) =>
             {
-                Err((Kind::Info, gave_up(attempts, &response)))
+                Err((Kind::Info, gave_up(&attempts, &response)))
             }
-            (Err((Kind::Fail, failure)), None) if !successes.is_empty() => {
+            (Err((Kind::Fail, failure)), None) if attempts.iter().any(|it| it.has_succeeded) => {
                 Err((Kind::Info, failure))
             }
             (Ok(ClientStep::Done(Value::Json(mut response))), unknown)
                 if unknown.is_none() || replies::is_success::<W>(f, &response) =>
             {
                 self.responses.extend(serde::Deserialize::deserialize(&response).ok());
-                if let Some((first, last, last_kind)) = sent {
-                    let deciding = if has_sent_own_kind { f } else { last_kind };
-                    let nodes =
-                        successes.iter().filter(|(kind, _)| *kind == deciding).map(|it| it.1);
-                    self.annotate(&mut response, first.node, last.node, &nodes.collect::<Vec<_>>());
-                }
+                self.annotate(&mut response, f, &attempts);
                 Ok(ClientStep::Done(Value::Json(response)))
             }
             // Show the refusal to the checker, unless the other checks would take it for an answer.
@@ -136,12 +126,17 @@ impl<W: Workload> CustomClient<W> {
     }
 
     /// Adds what the checks of service need to know, because a stored run has neither the attempts nor the types.
-    fn annotate(&self, response: &mut Json, first: usize, last: usize, succeeded_at: &[usize]) {
-        if first != last {
-            response[ANSWERED_BY] = self.nodes[last].as_str().into();
+    fn annotate(&self, response: &mut Json, f: &str, attempts: &[Attempt]) {
+        let (Some(first), Some(last)) = (attempts.first(), attempts.last()) else { return };
+        let name = |attempt: &Attempt| self.nodes[attempt.route.node].as_str();
+        if name(first) != name(last) {
+            response[ANSWERED_BY] = name(last).into();
         }
-        if succeeded_at != [last] {
-            response[SUCCEEDED_AT] = succeeded_at.iter().map(|node| &*self.nodes[*node]).collect();
+        // An operation may consist only of other kinds of request. Then the last kind decides.
+        let f = attempts.iter().find(|it| it.f == f).unwrap_or(last).f;
+        let successes = attempts.iter().filter(|it| it.f == f && it.has_succeeded).map(name);
+        if successes.clone().ne([name(last)]) {
+            response[SUCCEEDED_AT] = successes.collect();
         }
     }
 }
@@ -165,24 +160,15 @@ impl<W: Workload> internal::Client for CustomClient<W> {
         let (nodes, retries) = (self.nodes.clone(), self.retries);
         let mut client = Client { nodes, node, retries, mailbox: mailbox.clone() };
         let future = Box::pin(async move { W::invoke(&mut client, &request).await });
-        self.operation = Some(Invocation {
-            f,
-            future,
-            mailbox,
-            sent: None,
-            attempts: 0,
-            has_sent_own_kind: false,
-            unknown: None,
-            successes: vec![],
-        });
+        self.operation = Some(Invocation { f, future, mailbox, attempts: vec![], unknown: None });
         self.poll(Err((Kind::Fail, Failure::Timeout)))
     }
 
     fn route(&self) -> Option<Route> {
-        self.operation.as_ref()?.sent.map(|(_, latest, _)| latest)
+        Some(self.operation.as_ref()?.attempts.last()?.route)
     }
 
-    fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, MalformedReply> {
+    fn reply(&mut self, _request: &Request, reply: Fields) -> Result<ClientStep, MalformedReply> {
         let mut fields = Map::new();
         for (name, value) in reply.iter().filter(|(name, _)| {
             !matches!(*name, "msg_id" | "in_reply_to") && !ANNOTATIONS.contains(name)
@@ -194,12 +180,11 @@ impl<W: Workload> internal::Client for CustomClient<W> {
             fields.insert(name.to_owned(), value);
         }
         let response = Json::Object(fields);
-        let sent = self.operation.as_ref().and_then(|operation| operation.sent);
-        let f = sent.map_or(request.f, |(.., f)| f);
-        let parsed = replies::parse::<W>(f, &response)?;
-        if let Some(operation) = &mut self.operation {
-            let success = sent.filter(|_| replies::is_success::<W>(f, &response));
-            operation.successes.extend(success.map(|(_, latest, f)| (f, latest.node)));
+        if let Some(operation) = &mut self.operation
+            && let Some(attempt) = operation.attempts.last_mut()
+        {
+            let parsed = replies::parse::<W>(attempt.f, &response)?;
+            attempt.has_succeeded = replies::is_success::<W>(attempt.f, &response);
             operation.mailbox.borrow_mut().outcome = Some(Outcome::Ok(parsed));
         }
         Ok(ClientStep::Done(Value::Json(response)))
@@ -216,9 +201,9 @@ impl<W: Workload> internal::Client for CustomClient<W> {
     }
 }
 
-fn gave_up(attempts: u32, last: &Json) -> Failure {
+fn gave_up(attempts: &[Attempt], last: &Json) -> Failure {
     let kind = last["type"].as_str().unwrap_or_default();
-    let text = format!("the client still got {kind} after {}", counted(attempts, "attempt"));
+    let text = format!("the client still got {kind} after {}", counted(attempts.len(), "attempt"));
     Failure::Reply { code: serde_json::json!(ErrorCode::TemporarilyUnavailable), text }
 }
 
