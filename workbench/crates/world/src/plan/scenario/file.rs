@@ -112,18 +112,19 @@ impl ScenarioFile {
 
     /// The number of entries in the file's `steps` list. An entry counts once, even if it names many links or clocks.
     pub fn written_steps(&self) -> usize {
-        let count = |file: &DeTable| Some(file.get("steps")?.get_ref().as_array()?.len());
-        self.read_with(|file| Ok(count(file))).ok().flatten().unwrap_or(0)
+        self.count_steps(|_| true)
     }
 
     /// The number of operations in the file's `steps` list.
     #[doc(hidden)]
     pub fn written_operations(&self) -> usize {
-        let count = |file: &DeTable| {
-            let steps = file.get("steps")?.get_ref().as_array()?;
-            Some(steps.iter().filter(|step| step.get_ref().get("op").is_some()).count())
-        };
-        self.read_with(|file| Ok(count(file))).ok().flatten().unwrap_or(0)
+        self.count_steps(|step| step.get_ref().get("op").is_some())
+    }
+
+    fn count_steps(&self, is_counted: fn(&&Item) -> bool) -> usize {
+        let count =
+            |steps: &Item| Some(steps.get_ref().as_array()?.iter().filter(is_counted).count());
+        self.read_with(|file| Ok(file.get("steps").and_then(count))).ok().flatten().unwrap_or(0)
     }
 
     /// The value of [`JUDGED_AS`], if the file has that key. Fails, with a line number, if it doesn't name a `T`.
