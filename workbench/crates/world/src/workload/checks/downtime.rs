@@ -10,12 +10,14 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::frequencies::{MAX_OUTCOME_CHARS, failure_in_words, most_frequent};
+use super::frequencies::{MAX_OUTCOME_CHARS, most_frequent, outcome_in_words};
+use super::run_workload::may_keep_refusing;
 use super::{Check, Priority};
 use crate::checker::Finding;
 use crate::edn::Edn;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
+use crate::record::classification::is_success;
 use crate::record::history::{History, Kind};
 use crate::record::message::read_messages;
 use crate::record::partitions::PartitionRecord;
@@ -40,7 +42,9 @@ impl Downtime {
     /// Finds the longest gap. Returns `None` if the run had no downtime check.
     pub fn check(history: &History) -> Option<Downtime> {
         let (start, window) = DowntimeWindow::find(history)?;
-        let successes = history.events().iter().filter(|event| event.kind == Kind::Ok);
+        let accepts_refusals = may_keep_refusing(history);
+        let responses = history.events().iter().filter(|event| event.kind == Kind::Ok);
+        let successes = responses.filter(|event| accepts_refusals || is_success(event));
         let times =
             successes.map(|event| event.time).filter(|time| (start..window.until).contains(time));
         let times: Vec<Time> = [start].into_iter().chain(times).chain([window.until]).collect();
@@ -111,8 +115,7 @@ impl Check for Downtime {
         let (mut outcomes, mut requests) = (BTreeMap::new(), vec![]);
         for (operation, invoked, completed) in history.pairs() {
             if (self.from..self.until).contains(&invoked.time) {
-                let outcome =
-                    failure_in_words(completed).unwrap_or("ok, but only after the gap".into());
+                let outcome = outcome_in_words(completed, "ok, but only after the gap");
                 *outcomes.entry(outcome).or_default() += 1;
                 requests.push((nodes[operation.node].to_owned(), invoked.time));
             }

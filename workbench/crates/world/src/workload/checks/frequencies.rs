@@ -15,15 +15,14 @@ const MAX_SHOWN: usize = 3;
 
 pub(super) const MAX_OUTCOME_CHARS: usize = 60;
 
-/// Describes why an operation failed, given its completion. Returns `None` if the operation succeeded.
-pub(super) fn failure_in_words(completed: Option<&Event>) -> Option<String> {
-    completed.map_or(Some(&Failure::Timeout), |event| event.failure.as_ref()).map(Failure::in_words)
-}
-
-/// Describes the outcome of a liveness probe that didn't count.
-pub(super) fn missed_probe_in_words(completed: Option<&Event>) -> String {
-    let refusal = completed.filter(|event| !is_success(event)).map(|event| in_words(&event.value));
-    failure_in_words(completed).or(refusal).unwrap_or("ok, but too late".into())
+/// Describes the outcome of a request that didn't count. `success` says why a success didn't count either.
+pub(super) fn outcome_in_words(completed: Option<&Event>, success: &str) -> String {
+    match completed {
+        Some(event) if is_success(event) => success.to_owned(),
+        Some(Event { failure: Some(failure), .. }) => failure.in_words(),
+        Some(refusal) => in_words(&refusal.value),
+        None => Failure::Timeout.in_words(),
+    }
 }
 
 /// Lists the most frequent names, each cut to `max_chars`: `vote (12), append (3)`.

@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::frequencies::{Exchanges, MAX_OUTCOME_CHARS, missed_probe_in_words, most_frequent};
+use super::frequencies::{Exchanges, MAX_OUTCOME_CHARS, most_frequent, outcome_in_words};
 use super::one_node::OneNode;
 use super::reconfiguration::LastChange;
 use super::run_workload::progress_test;
@@ -122,8 +122,10 @@ impl Liveness {
         for (operation, invoked, completed) in liveness_probes(history) {
             let node = majority.get_mut(&nodes[operation.node]);
             if let Some(node) = node.filter(|_| missing.contains(&invoked.f)) {
-                let outcome = missed_probe_in_words(completed);
-                *node.outcomes.entry(outcome).or_default() += 1;
+                *node
+                    .outcomes
+                    .entry(outcome_in_words(completed, "ok, but too late"))
+                    .or_default() += 1;
                 node.first_probe.get_or_insert(invoked.time);
             }
         }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::frequencies::{MAX_OUTCOME_CHARS, missed_probe_in_words, most_frequent};
+use super::frequencies::{MAX_OUTCOME_CHARS, most_frequent, outcome_in_words};
 use super::run_workload::progress_test;
 use crate::json::value::JsonValue;
 use crate::record::classification::liveness_probes;
@@ -60,8 +60,7 @@ impl OneNode {
             } else if let Some(ok) = ok.filter(|ok| ok.time.since(start.at) <= start.limit) {
                 first_success.get_or_insert(ok.time.since(start.at));
             } else {
-                let outcome = missed_probe_in_words(completed);
-                *outcomes.entry(outcome).or_default() += 1;
+                *outcomes.entry(outcome_in_words(completed, "ok, but too late")).or_default() += 1;
             }
         }
         is_serving.retain(|_, is_serving| *is_serving);

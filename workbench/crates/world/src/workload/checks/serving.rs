@@ -4,7 +4,7 @@
 //!    other response, or an error about the data. `record::classification` defines both.
 //! 2. After the faults, no client may give up on its final requests, and each kind of request must succeed: somewhere,
 //!    or at every node, as `--must-serve` says. If the data can run out, a kind that has succeeded may now be refused.
-//! 3. An *answer* is a success, or a refusal of a kind of request that also has successes.
+//! 3. An *answer* is a success, or a refusal of a kind that also has successes, within a third of the main phase.
 //! 4. A run was *served* if half of each kind was answered, each third of the main phase had an answer, and each node
 //!    that must serve had half of its share of the successes. Planned requests count even if a node held them up.
 //! 5. A run that breaks rule 2 is invalid. A sweep in which hardly any run was served is unknown.
@@ -17,7 +17,7 @@ use std::io::{self, BufRead};
 
 use serde::Serialize;
 
-use super::frequencies::{MAX_OUTCOME_CHARS, failure_in_words, most_frequent};
+use super::frequencies::{MAX_OUTCOME_CHARS, most_frequent, outcome_in_words};
 use super::run_workload::may_keep_refusing;
 use super::{Check, Priority};
 use crate::checker::stats::WorkloadCounts;
@@ -39,6 +39,8 @@ use crate::workload::explanation::{
 };
 
 const MAX_SHOWN: usize = 3;
+
+const EARLIER_FAILURE: &str = "every node served clients, but without faults, --must-serve every-node allows no earlier failure either";
 
 /// The nodes at which a client gave up in the final phase, although `must_serve` doesn't allow that. With `cluster`,
 /// one node may be the only one to complete its final requests, as a leader is. Two such nodes leave the others no excuse.
@@ -65,9 +67,7 @@ pub(super) fn abandoned_nodes(input: &Input, must_serve: MustServe) -> Vec<usize
 
 #[derive(Debug)]
 pub struct Serving {
-    must_serve: MustServe,
-    probes: ServingProbes,
-    has_missed_target: bool,
+    summary: String,
     failure: Option<NotServing>,
 }
 
@@ -83,36 +83,26 @@ impl Serving {
             let nodes = probes.nodes.iter().map(String::as_str).collect();
             NotServing::new(input, from, nodes, &probes.missing)
         });
-        let has_missed_target = missed_target(input).is_some();
-        (has_probes || failure.is_some()).then_some(Serving {
-            must_serve,
-            probes,
-            has_missed_target,
-            failure,
-        })
-    }
-
-    fn summary(&self) -> String {
-        if let Some(failure) = &self.failure {
-            return failure.summary();
-        }
-        if self.has_missed_target {
-            return "every node served clients, but without faults, --must-serve every-node allows no earlier failure either".to_owned();
-        }
-        let ServingProbes { exhausted, unasked, .. } = &self.probes;
-        let who = match self.must_serve {
-            MustServe::EveryNode if unasked.is_empty() => "every node",
-            MustServe::EveryNode => "the nodes that were asked",
-            MustServe::Cluster | MustServe::None => "the cluster",
+        let summary = match &failure {
+            Some(failure) => failure.summary(),
+            None if missed_target(input).is_some() => EARLIER_FAILURE.to_owned(),
+            None => success_in_words(must_serve, &probes),
         };
-        if exhausted.is_empty() {
-            return format!("{who} served clients");
-        }
-        format!(
-            "{who} answered clients, but some node refused every {}",
-            joined(exhausted.iter(), "or")
-        )
+        (has_probes || failure.is_some()).then_some(Serving { summary, failure })
     }
+}
+
+fn success_in_words(must_serve: MustServe, probes: &ServingProbes) -> String {
+    let who = match must_serve {
+        MustServe::EveryNode if probes.unasked.is_empty() => "every node",
+        MustServe::EveryNode => "the nodes that were asked",
+        MustServe::Cluster | MustServe::None => "the cluster",
+    };
+    if probes.exhausted.is_empty() {
+        return format!("{who} served clients");
+    }
+    let kinds = joined(probes.exhausted.iter(), "or");
+    format!("{who} answered clients, but some node refused every {kinds}")
 }
 
 /// The target that `--must-serve every-node` implies in a run without faults: no operation may fail. It doesn't apply to
@@ -139,7 +129,7 @@ impl Check for Serving {
     }
 
     fn row(&self) -> (&'static str, String) {
-        ("At the end", self.summary())
+        ("At the end", self.summary.clone())
     }
 
     fn edn_entry(&self) -> Option<(&'static str, Edn)> {
@@ -183,7 +173,7 @@ impl NotServing {
                 .filter(|(operation, ..)| input.nodes[operation.node] == *name)
                 .map(|(_, invoked, completed)| (invoked, completed))
                 .filter(|(invoked, completed)| match missing {
-                    [] => failure_in_words(*completed).is_some(),
+                    [] => completed.is_none_or(|event| event.failure.is_some()),
                     _ => missing.iter().any(|f| f == invoked.f),
                 });
             Attempts::new(name, requests.collect())
@@ -208,9 +198,9 @@ impl Attempts {
         let ((first, _), (last, _)) = (requests.first()?, requests.last()?);
         let mut outcomes = BTreeMap::new();
         for (_, completed) in &requests {
-            let response = || completed.map(|event| in_words(&event.value)).unwrap_or_default();
-            *outcomes.entry(failure_in_words(*completed).unwrap_or_else(response)).or_default() +=
-                1;
+            *outcomes
+                .entry(outcome_in_words(*completed, "ok, but at another node"))
+                .or_default() += 1;
         }
         let last_request = format!("{} {}", last.f, in_words(&last.value));
         Some(Attempts {
