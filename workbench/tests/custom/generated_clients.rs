@@ -55,6 +55,10 @@ struct Design {
     routing: Routing,
     /// Whether a request's number, instead of chance, chooses its kind and its key.
     is_by_number: bool,
+    /// Whether most requests have the key 1.
+    has_hot_key: bool,
+    /// Whether a put starts with a get at the same node, which succeeds even if the node withholds its service.
+    reads_first: bool,
     /// How an honest node refuses two puts in three, as it might under contention.
     conflicts: Option<Decline>,
     withholding: Option<(Decline, When)>,
@@ -80,6 +84,8 @@ impl Design {
         Design {
             routing,
             is_by_number: digit(4) >= 2,
+            has_hot_key: digit(6) == 3,
+            reads_first: digit(7) == 3,
             conflicts: declines[..2].get(digit(5)).copied().filter(|_| routing != Copies),
             withholding: (!name.starts_with('h')).then_some((declines[digit(1)], when)),
             is_only_n1_withholding: name.starts_with('n'),
@@ -114,17 +120,20 @@ impl Workload for Generated {
     fn generate(number: u64, random: &mut Random) -> Request {
         let design = Design::of(&random.nodes()[0]);
         let choice = if design.is_by_number { number as usize } else { random.range(0..12) };
-        let key = choice / 2;
+        let key = if design.has_hot_key && random.chance(0.6) { 1 } else { choice / 2 };
         if choice.is_multiple_of(2) { Request::Put { key } } else { Request::Get { key } }
     }
 
     async fn invoke(client: &mut Client<Self>, request: &Request) {
         let (Request::Put { key } | Request::Get { key }) = request;
         let nodes = client.nodes().to_vec();
-        let routing = Design::of(&nodes[0]).routing;
+        let Design { routing, reads_first, .. } = Design::of(&nodes[0]);
         let node =
             if routing == Routing::ByKey { &nodes[key % nodes.len()] } else { client.node() };
         let node = node.to_owned();
+        if reads_first && matches!(request, Request::Put { .. }) {
+            client.rpc(&node, &Request::Get { key: *key }, TIMEOUT).await;
+        }
         let outcome = client.rpc(&node, request, TIMEOUT).await;
         let is_success = matches!(outcome, Outcome::Ok(Response::PutOk | Response::GetOk));
         let continues = if is_success { Routing::Copies } else { Routing::FailsOver };
@@ -156,7 +165,8 @@ impl Handler for Server {
         let (design, age) = (Design::of(&self.node.initial_members()[0]), self.start.elapsed());
         let is_put = matches!(request, Request::Put { .. });
         let puts = self.puts.fetch_add(is_put.into(), Ordering::Relaxed);
-        let is_chosen = !design.is_only_n1_withholding || self.node.id() == "n1";
+        let is_chosen = (!design.is_only_n1_withholding || self.node.id() == "n1")
+            && (is_put || !design.reads_first);
         let withholding = design.withholding.filter(|(_, when)| match when {
             When::Always => true,
             When::InMainPhase => age < LENGTH,
@@ -183,7 +193,7 @@ fn sample(seed: u64, is_honest: bool) -> (String, String) {
     let rng = &mut random::generator(seed, "clients");
     let (letter, who) =
         *[('w', "cluster"), ('w', "every-node"), ('n', "every-node")].choose(rng).unwrap();
-    let digits: String = (0..5).map(|_| rng.random_range('0'..='3')).collect();
+    let digits: String = (0..7).map(|_| rng.random_range('0'..='3')).collect();
     let name = format!("{}{digits}", if is_honest { 'h' } else { letter });
     let (others, clients) =
         (["n1", "n1,n2"].choose(rng).unwrap(), ["2", "1n", "4n"].choose(rng).unwrap());
@@ -257,6 +267,25 @@ fn refusals_do_not_pass_the_liveness_check() {
 }
 
 #[test]
+fn refusals_do_not_end_a_downtime() {
+    let flags = "--time-limit 1 --liveness 2 --max-downtime 1000 --must-serve none";
+    let run = |name| judge(&options(&format!("--nodes {name},n1,n2 {flags}")), 1);
+    assert_eq!(run("w03003").findings, [Finding::DOWNTIME.name()]);
+    assert!(run("h03003").is_valid());
+}
+
+#[test]
 fn a_late_answer_does_not_hide_that_clients_were_kept_waiting() {
-    assert!(!passes_sweep("--nodes w42003,n1,n2", 1));
+    for flags in ["w42003,n1,n2", "n42003,n1,n2", "w42003,n1,n2 --concurrency 50n"] {
+        assert!(!passes_sweep(&format!("--must-serve every-node --nodes {flags}"), 1), "{flags}");
+    }
+}
+
+#[test]
+fn a_flag_that_is_added_to_a_saved_scenario_does_not_excuse_its_failure() {
+    let run = options("--nodes w21003,n1,n2 --rate 1");
+    let saved = format!("liveness = 2\n{}", run.saved_scenario(1).unwrap());
+    assert!(
+        !judge(&Options::of_scenario(ScenarioFile::new("saved", saved)).unwrap(), 1).is_valid()
+    );
 }

@@ -13,6 +13,8 @@
 //! serving                                                               x           x
 //! ```
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
@@ -21,6 +23,7 @@ use crate::record::history::{Event, Failure, History, Operation, Value};
 use crate::record::liveness::LIVENESS;
 use crate::record::serving::first_probe;
 use crate::record::steady_state::{Measurement, STEADY_STATE};
+use crate::time::Time;
 
 /// Why an operation was sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -84,6 +87,11 @@ pub const ANNOTATIONS: [&str; 2] = [ANSWERED_BY, SUCCEEDED_AT];
 pub fn is_success(completion: &Event) -> bool {
     let refuses = |response: &Json| response[SUCCEEDED_AT].as_array().is_some_and(Vec::is_empty);
     completion.failure.is_none() && !matches!(&completion.value, Value::Json(it) if refuses(it))
+}
+
+/// How long an answer may take, in a run whose requests were planned until `end`.
+pub fn max_wait(end: Time) -> Duration {
+    Duration::from_secs(1).max(end.since(Time::ZERO) / 3)
 }
 
 /// The nodes that get the credit for an operation's outcome. The client may have started at another node.

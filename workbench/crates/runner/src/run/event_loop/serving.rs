@@ -1,6 +1,6 @@
 //! Runs the serving check (`--must-serve`): once the faults have ended, the nodes must serve clients again.
 //!
-//! If every operation has succeeded and no node was out, the history is evidence enough. Otherwise, the check sends
+//! If every operation has succeeded in time and no node was out, the history is evidence enough. Otherwise, the check sends
 //! requests of its own, called *probes*. A node gets one probe of each kind, and the nodes take turns until each kind
 //! has succeeded. Only one probe is in flight at a time, so probes can't conflict with each other:
 //!
@@ -23,7 +23,7 @@ use world::compact::CollectCompact;
 use world::error::Error;
 use world::membership::Standing;
 use world::record::classification::{
-    Purpose, answering_nodes, is_refusal, is_success, operations_for,
+    Purpose, answering_nodes, is_refusal, is_success, max_wait, operations_for,
 };
 use world::record::history::{Event, Failure, Operation};
 use world::record::holds::HOLD;
@@ -120,9 +120,11 @@ impl EventLoop<'_> {
         // Nodes that never reply, even without faults, have failed already. Don't keep their author waiting.
         let has_faults = self.plan.has_partitions() || self.settings.conditions.loss > 0.0;
         let is_silent = self.completions(0).all(|event| event.failure == Some(Failure::Timeout));
-        (has_faults || !is_silent)
-            && (!self.completions(0).all(|event| self.session.is_success(event))
-                || self.has_untested_node())
+        let limit = max_wait(self.plan.end());
+        let is_served = self.history.pairs().all(|(_, start, end)| {
+            end.is_none_or(|end| self.session.is_success(end) && end.time <= start.time + limit)
+        });
+        (has_faults || !is_silent) && (!is_served || self.has_untested_node())
     }
 
     /// Whether a node must serve, but has never had some kind of request, or has left one to another node.

@@ -9,6 +9,9 @@
 //! write          18 of 20   0 of 20   0 of 20     served
 //! write          2 of 20    2 of 20   2 of 20     rarely served
 //! ```
+//!
+//! A client that waits can't send its next request, so a node that hangs gets few. If it got 2 of 60 planned requests,
+//! and each of the two took half of the run to time out, each has a *weight* of 30.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,9 +22,9 @@ use crate::checker::stats::WorkloadCounts;
 use crate::checker::unreachable::failed_operations;
 use crate::checker::{Finding, Verdict};
 use crate::compact::CollectCompact;
-use crate::names::NodeNames;
-use crate::record::classification::{Purpose, answering_nodes, is_success, operations_for};
-use crate::record::history::History;
+use crate::record::classification::{
+    Purpose, answering_nodes, is_success, max_wait, operations_for,
+};
 use crate::record::liveness::liveness_start;
 use crate::record::serving::{MustServe, ServingRecord, Unsent, first_probe};
 use crate::record::steady_state::Measurement;
@@ -53,8 +56,8 @@ struct SentRequest {
     is_answered: bool,
     /// Whether the request failed while its node was down or paused.
     is_excused: bool,
-    /// How long the client waited, if it got no answer, or got one only after a third of the main phase.
-    time_lost: Duration,
+    /// How many planned requests this one represents.
+    weight: usize,
 }
 
 impl Answers {
@@ -65,8 +68,8 @@ impl Answers {
         verdict: Verdict,
         needs_each_kind: bool,
     ) -> Option<Answers> {
-        let unsent = Unsent::find(history).map_or(0, |(_, unsent)| unsent.count);
-        if liveness_start(history).is_none() && first_probe(history).is_none() && unsent == 0 {
+        let unsent = Unsent::find(history).map(|(_, unsent)| unsent);
+        if liveness_start(history).is_none() && first_probe(history).is_none() && unsent.is_none() {
             return None;
         }
         let (counts, priority) = (WorkloadCounts::of(history), Priority::Warning);
@@ -74,32 +77,39 @@ impl Answers {
         if verdict != Verdict::Valid {
             return Some(served);
         }
-        if needs_each_kind && let Some(f) = unanswered_kind(&requests(input, Purpose::WORKLOAD)) {
+        let sent = || operations_for(history, &[Purpose::Planned]).map(|(_, it, _)| it.time);
+        let last_sent = sent().last().unwrap_or_default();
+        let (unsent, end) = unsent.map_or((0, last_sent), |it| (it.count, it.until));
+        let all = || requests(input, Purpose::WORKLOAD, end, Duration::MAX);
+        if needs_each_kind && let Some(f) = unanswered_kind(&all()) {
             let shortfall = Some(format!("no {f} succeeded before the liveness check"));
             return Some(Answers { shortfall, priority: Priority::Undecided, ..served });
         }
-        let sent = requests(input, &[Purpose::Planned]);
-        if sent.len() + unsent < MIN_OPERATIONS {
+        let planned = sent().count() + unsent;
+        if planned < MIN_OPERATIONS {
             return Some(Answers { has_few_operations: true, ..served });
         }
-        let of_kind =
-            |f| rarely_answered(f, &sent, input.nodes).or_else(|| lagging_node(f, &sent, input));
-        let shortfall = kinds(&sent)
-            .into_iter()
-            .find_map(of_kind)
-            .or_else(|| unanswered_third(&sent, planned_end(history)))
-            .or_else(|| blocked_clients(&sent, unsent));
+        let sent = weighted(requests(input, &[Purpose::Planned], end, max_wait(end)), planned, end);
+        let of_kind = |f| rarely_answered(f, &sent).or_else(|| lagging_node(f, &sent, input));
+        let shortfall = if 2 * sent.len() < MIN_OPERATIONS {
+            Some(format!("waiting clients sent only {} of {planned} planned requests", sent.len()))
+        } else {
+            kinds(&sent).into_iter().find_map(of_kind).or_else(|| unanswered_third(&sent, end))
+        };
         Some(Answers { shortfall, ..served })
     }
 }
 
+/// Applies rule 3. Requests were planned until `end`, and a reply counts only within `max_wait`.
 fn requests(
-    input @ Input { history, nodes, .. }: &Input,
+    input: &Input,
     purposes: &[Purpose],
+    end: Time,
+    max_wait: Duration,
 ) -> Vec<SentRequest> {
+    let Input { history, nodes, .. } = input;
     let operations =
         || operations_for(history, purposes).filter_map(|(it, start, end)| Some((it, start, end?)));
-    let end = planned_end(history);
     // If the data can run out, a success vouches for the refusals of the whole run, and otherwise for those of its third.
     let is_for_good = may_keep_refusing(history);
     let period = |time| (!is_for_good).then(|| third_of(time, end));
@@ -112,23 +122,36 @@ fn requests(
     let outages: BTreeSet<usize> = outages.map(|failed| failed.invoked.index).collect_compact();
     let requests = operations().map(|(operation, invoked, completed)| {
         let (f, node, sent, ended) = (invoked.f, operation.node, invoked.time, completed.time);
-        let mut succeeded_at = answering_nodes(operation, completed, nodes);
-        succeeded_at.retain(|_| is_success(completed));
         let may_refuse = are_refusals_verified || working.contains(&(f, period(sent)));
-        let is_answered =
-            is_success(completed) || may_refuse && refusals.contains(&completed.index);
+        let is_answered = ended.since(sent) <= max_wait
+            && (is_success(completed) || may_refuse && refusals.contains(&completed.index));
+        let mut succeeded_at = answering_nodes(operation, completed, nodes);
+        succeeded_at.retain(|_| is_answered && is_success(completed));
         let is_excused = !is_answered && outages.contains(&invoked.index);
-        let is_lost = !is_answered || Time::ZERO + 3 * ended.since(sent) > end;
-        let time_lost = if is_lost && !is_excused { ended.since(sent) } else { Duration::ZERO };
-        SentRequest { f, node, sent, ended, succeeded_at, is_answered, is_excused, time_lost }
+        SentRequest { f, node, sent, ended, succeeded_at, is_answered, is_excused, weight: 1 }
     });
     requests.collect()
 }
 
-/// The time until which requests were planned.
-fn planned_end(history: &History) -> Time {
-    let last_sent = || Some(operations_for(history, &[Purpose::Planned]).last()?.1.time);
-    Unsent::find(history).map(|(_, unsent)| unsent.until).or_else(last_sent).unwrap_or_default()
+/// If a node got less than an equal share of the `planned` requests, divides the rest among those that waited there in vain.
+fn weighted(mut requests: Vec<SentRequest>, planned: usize, end: Time) -> Vec<SentRequest> {
+    let is_in_vain = |it: &SentRequest| !(it.is_answered || it.is_excused) || is_elsewhere(it);
+    let nodes = asked_nodes(&requests);
+    for node in &nodes {
+        let own: Vec<_> = requests.iter_mut().filter(|it| it.node == *node).collect();
+        let missing = (planned / nodes.len()).saturating_sub(own.len()) as f64;
+        let total = end.since(Time::ZERO).max(own.iter().map(|it| it.ended.since(it.sent)).sum());
+        for it in own.into_iter().filter(|it| is_in_vain(it)) {
+            it.weight +=
+                (missing * it.ended.since(it.sent).div_duration_f64(total)).round() as usize;
+        }
+    }
+    requests
+}
+
+/// Whether the request succeeded, but not at the node to which it was first sent.
+fn is_elsewhere(request: &SentRequest) -> bool {
+    !request.succeeded_at.is_empty() && !request.succeeded_at.contains(&request.node)
 }
 
 /// Which third of the time until `end` contains `time`: 0, 1 or 2.
@@ -140,85 +163,62 @@ fn kinds(requests: &[SentRequest]) -> BTreeSet<&'static str> {
     requests.iter().map(|request| request.f).collect_compact()
 }
 
-fn answered(requests: &[SentRequest]) -> impl Iterator<Item = &SentRequest> {
-    requests.iter().filter(|request| request.is_answered)
+fn asked_nodes(requests: &[SentRequest]) -> BTreeSet<usize> {
+    requests.iter().map(|request| request.node).collect_compact()
 }
 
 fn unanswered_kind(requests: &[SentRequest]) -> Option<&'static str> {
-    kinds(requests).into_iter().find(|f| answered(requests).all(|request| request.f != *f))
-}
-
-/// Counts the requests of the kind `f` that pass a test.
-fn count(f: &str, requests: &[SentRequest], test: &dyn Fn(&SentRequest) -> bool) -> usize {
-    requests.iter().filter(|request| request.f == f && test(request)).count()
+    kinds(requests).into_iter().find(|f| !requests.iter().any(|it| it.f == *f && it.is_answered))
 }
 
 /// At most half of the requests are excused. If kills are frequent, every request that hangs overlaps with one.
-fn owed(sent: usize, excused: usize) -> usize {
-    sent - excused.min(sent / 2)
+fn owed(requests: usize, excused: usize) -> usize {
+    requests - excused.min(requests / 2)
 }
 
-fn rarely_answered(f: &str, requests: &[SentRequest], nodes: &NodeNames) -> Option<String> {
-    let serves = |includes: &dyn Fn(&SentRequest) -> bool, min_answers| {
-        let answers = count(f, requests, &|it| includes(it) && it.is_answered);
-        let excused = count(f, requests, &|it| includes(it) && it.is_excused);
-        answers >= min_answers && 2 * answers >= owed(count(f, requests, includes), excused)
+fn weight<'a>(requests: impl Iterator<Item = &'a SentRequest>) -> usize {
+    requests.map(|request| request.weight).sum()
+}
+
+fn rarely_answered(f: &str, requests: &[SentRequest]) -> Option<String> {
+    let at = |node: Option<usize>| {
+        requests.iter().filter(move |it| it.f == f && node.is_none_or(|node| it.node == node))
     };
-    let is_leader = |node| serves(&|it| it.node == node, MIN_SAMPLE);
-    if serves(&|_| true, 0) || (0..nodes.count()).any(is_leader) {
-        return None;
-    }
-    let answers = count(f, requests, &|it| it.is_answered);
-    let sent = counted(count(f, requests, &|_| true), &format!("{f} request"));
-    Some(format!("the nodes answered {answers} of {sent} in the main phase"))
+    let answers = |node| at(node).filter(|it| it.is_answered).count();
+    let planned = |node| answers(node) + weight(at(node).filter(|it| !it.is_answered));
+    let excused = |node| at(node).filter(|it| it.is_excused).count();
+    let serves = |node| 2 * answers(node) >= owed(planned(node), excused(node));
+    let is_leader = |node| answers(Some(node)) >= MIN_SAMPLE && serves(Some(node));
+    (!serves(None) && !asked_nodes(requests).into_iter().any(is_leader)).then(|| {
+        let (answers, sent) = (answers(None), at(None).count());
+        let note = if planned(None) > sent { ", and kept their clients waiting" } else { "" };
+        let sent = counted(sent, &format!("{f} request"));
+        format!("the nodes answered {answers} of {sent} in time{note}")
+    })
 }
 
 /// Finds a node that has less than half of its share of the cluster's successes.
 fn lagging_node(f: &str, requests: &[SentRequest], input: &Input) -> Option<String> {
     ServingRecord::find(input.history).filter(|(_, it)| it.must_serve == MustServe::EveryNode)?;
-    let count = |test: &dyn Fn(&SentRequest) -> bool| count(f, requests, test);
-    let (all, successes) = (count(&|_| true), count(&|it| !it.succeeded_at.is_empty()));
+    let all = || requests.iter().filter(|it| it.f == f);
+    let successes = all().filter(|it| !it.succeeded_at.is_empty()).count();
     input.nodes.iter().enumerate().find_map(|(node, name)| {
-        let own = count(&|it| it.succeeded_at.contains(&node));
-        let is_elsewhere =
-            |it: &SentRequest| !it.succeeded_at.is_empty() && !it.succeeded_at.contains(&node);
-        let mut sent = count(&|it| it.node == node && !it.is_excused);
-        // While a node keeps its clients waiting, other clients take their turns. That must not reduce its share.
-        let lost = |it: &SentRequest| {
-            if is_elsewhere(it) { it.ended.since(it.sent) } else { it.time_lost }
-        };
-        let lost: Duration = requests.iter().filter(|it| it.node == node).map(lost).sum();
-        if Time::ZERO + 3 * lost > planned_end(input.history) {
-            sent = sent.max(count(&|it| !it.is_excused) / input.nodes.count());
-        }
-        let share = successes * owed(sent, count(&|it| it.node == node && is_elsewhere(it))) / all;
-        (2 * own < share && own + MIN_SAMPLE <= share).then(|| {
-            format!(
-                "{name} answered {own} of the {successes} successful {f} requests in the main phase"
-            )
-        })
+        let own = all().filter(|it| it.succeeded_at.contains(&node)).count();
+        let asked = || all().filter(|it| it.node == node && !it.is_excused);
+        let elsewhere = asked().filter(|it| is_elsewhere(it)).count();
+        let share = successes * owed(weight(asked()), elsewhere) / weight(all());
+        (2 * own < share && own + MIN_SAMPLE <= share)
+            .then(|| format!("{name} answered {own} of the {successes} successful {f} requests"))
     })
 }
 
 fn unanswered_third(requests: &[SentRequest], end: Time) -> Option<String> {
-    let delayed = requests.iter().filter(|it| !it.is_answered || !it.time_lost.is_zero());
-    let pending = delayed.flat_map(|it| third_of(it.sent, end)..=third_of(it.ended, end));
-    let mut thirds: BTreeSet<usize> = pending.collect_compact();
-    thirds.retain(|third| {
-        answered(requests).all(|it| it.ended > end || third_of(it.ended, end) != *third)
-    });
-    let third = ["first", "second", "last"][*thirds.first()?];
-    Some(format!("no request was answered in the {third} third of the main phase"))
-}
-
-/// A client that waits can't send its next planned request. The share of the clients' time that was lost
-/// decides how many of the `unsent` requests count as unanswered, so a server isn't blamed for having few clients.
-fn blocked_clients(requests: &[SentRequest], unsent: usize) -> Option<String> {
-    let lost: Duration = requests.iter().map(|request| request.time_lost).sum();
-    let share = lost.div_duration_f64(requests.iter().map(|it| it.ended.since(it.sent)).sum());
-    let (answered, planned) = (answered(requests).count(), requests.len() + unsent);
-    (share * unsent as f64 > answered as f64 || 2 * requests.len() < MIN_OPERATIONS)
-        .then(|| format!("the nodes kept their clients waiting, and answered {answered} of {planned} planned requests"))
+    let thirds = |is_answered| -> BTreeSet<usize> {
+        let chosen = requests.iter().filter(|it| it.is_answered == is_answered);
+        chosen.flat_map(|it| third_of(it.sent, end)..=third_of(it.ended, end)).collect_compact()
+    };
+    let third = ["first", "second", "last"][*thirds(false).difference(&thirds(true)).next()?];
+    Some(format!("no request was answered in time in the {third} third of the main phase"))
 }
 
 impl Check for Answers {
