@@ -260,3 +260,21 @@ fn an_unanswered_final_poll_comes_first_unless_another_node_missed_the_message_t
     run.ok(301, answered, json!([["poll", {}]]));
     assert_eq!(nouns(&run, Kafka), ["unseen message", "failed final request"]);
 }
+
+#[test]
+fn a_violation_does_not_hide_a_node_that_has_stopped() {
+    let mut run = Run::new();
+    then(&mut run, 0, "txn", json!([["r", 1, null]]), json!([["r", 1, 7]]));
+    then(
+        &mut run,
+        0,
+        "txn",
+        json!([["w", 2, 1], ["r", 2, null]]),
+        json!([["w", 2, 1], ["r", 2, 7]]),
+    );
+    for ms in [100, 200, 300] {
+        let unanswered = run.invoke_json(ms, 0, "txn", json!([["w", 3, ms]]));
+        run.info(ms + 50, unanswered, Failure::Timeout);
+    }
+    assert_eq!(nouns(&run, TxnRwRegister)[1], "liveness violation");
+}
