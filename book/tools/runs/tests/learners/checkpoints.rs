@@ -13,6 +13,7 @@ use workbench::options::Options;
 use world::plan::scenario::ScenarioFile;
 
 use super::design::twisted;
+use super::detectors::gives_up_on_peers;
 use super::raft::Twist::{self, *};
 use super::{
     Is, Solution, commit, consensus, electives, races, raft, shards, solutions, store, sweep,
@@ -31,16 +32,21 @@ fn run(program: &Program, checkpoint: &Checkpoint, seeds: u64) -> Result<(), Str
 /// For each checkpoint but the last, a server that has only the rules so far.
 fn partial_servers(challenge: &str) -> Option<Vec<Program>> {
     let raft = twisted::<raft::Server, Twist>;
-    if challenge == "raft-election" {
-        return Some(vec![
-            raft(&[KeepsVoteInNewTerm, NoForwarding, NoDisk]),
-            raft(&[NoHeartbeats, NoForwarding, NoDisk]),
-            raft(&[NoHeartbeats, NoForwarding]),
-        ]);
-    }
     Some(Vec::from(match challenge {
+        "heartbeat" => return Some(vec![]),
         "heartbeat-gossip" => {
-            ["heartbeat-equal-counter", "heartbeat-own-counter"].map(mutations::named)
+            return Some(vec![
+                mutations::named("heartbeat-equal-counter"),
+                mutations::named("heartbeat-own-counter"),
+                gives_up_on_peers(),
+            ]);
+        }
+        "raft-election" => {
+            return Some(vec![
+                raft(&[KeepsVoteInNewTerm, NoForwarding, NoDisk]),
+                raft(&[NoHeartbeats, NoForwarding, NoDisk]),
+                raft(&[NoHeartbeats, NoForwarding]),
+            ]);
         }
         "backup-async" => super::backup::partial_async_servers(),
         "backup-views" => super::backup::partial_view_servers(),
@@ -98,6 +104,7 @@ fn a_server_with_the_rules_so_far_reaches_its_checkpoint_but_not_the_next() {
             continue;
         };
         let start = match *challenge {
+            "heartbeat" => gives_up_on_peers(),
             "heartbeat-gossip" => named("heartbeat"),
             "paxos" => named("quorum"),
             "backup-views" => named("backup-sync"),

@@ -7,6 +7,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use book_runs::servers::named;
 use common::{Handler, Mutex, Node, Result};
+use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -45,6 +46,11 @@ pub fn add(table: &mut Table) {
     table.wrong("gossips only with the next node", node(&[OnlyToNext]));
 }
 
+/// The faults of a sweep are too short to expose this server.
+pub fn gives_up_on_peers() -> Program {
+    twisted::<Detector, Twist>(&[GivesUp])
+}
+
 #[derive(Clone, Copy, PartialEq)]
 enum Twist {
     /// The interval and the timeout, in milliseconds.
@@ -64,6 +70,8 @@ enum Twist {
     RestartsAtZero,
     AcceptsEqual,
     OnlyToNext,
+    /// Stops sending to a peer that has been silent for a minute.
+    GivesUp,
 }
 
 struct Detector {
@@ -157,6 +165,10 @@ impl Detector {
         let request = self.heartbeat();
         let next = format!("n{}", (number(&self.node) + 1) % (self.node.peers().len() + 1));
         for peer in self.node.peers() {
+            let seen = self.state.lock().last_seen.get(peer).copied().unwrap_or(self.started);
+            if self.twists.has(GivesUp) && seen.elapsed() > Duration::from_secs(60) {
+                continue;
+            }
             if self.twists.has(Pings) {
                 self.node.spawn(self.clone().ping(peer.clone(), request.clone()));
             } else if self.twists.has(WaitsInTurn) {
