@@ -171,7 +171,7 @@ impl<W: Workload> History<W> {
         &self.nodes
     }
 
-    /// Each kill, pause, cut link and hold, in the order in which they started. The list omits wrong clocks, and the
+    /// Each kill, pause, destruction, cut link and hold, in the order in which they started. The list omits wrong clocks, and the
     /// loss, duplication and latency of single messages.
     pub fn faults(&self) -> &[FaultPeriod] {
         &self.faults
