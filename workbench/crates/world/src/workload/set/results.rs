@@ -16,6 +16,7 @@ use crate::names::NodeNames;
 use crate::record::history::{Event, History};
 use crate::record::jepsen::{operation, value};
 use crate::text::{ID, counted, cut, listed};
+use crate::workload::explanation::not_shown;
 use crate::workload::{Explanation, Tile, WorkloadResults};
 
 /// The keys of a quantile map: [`crate::checker::QUANTILE_POINTS`] as Maelstrom writes them.
@@ -169,8 +170,10 @@ impl CheckedValues {
         });
         let is_lost = set_full.verdict == Verdict::Invalid;
         let unread = unread.iter().map(|node| format!("{node}'s final read failed"));
-        let mut rows: Vec<String> =
-            missing.chain(self.why_fewer_are_lost()).chain(unread).collect();
+        let mut rows: Vec<String> = abridged(missing, "more node")
+            .chain(self.why_fewer_are_lost())
+            .chain(abridged(unread, "more node"))
+            .collect();
         if !is_lost && !rows.is_empty() {
             let so =
                 if *had_outages { Some(HAS_NOT_RECOVERED) } else { strict.then_some(IS_INVALID) };
@@ -213,8 +216,18 @@ impl CheckedValues {
             })
         });
         let so = self.values.strict && self.values.has_made_up_values();
-        labelled("Odd reads", remarks.chain(so.then(|| IS_INVALID.to_owned())))
+        labelled(
+            "Odd reads",
+            abridged(remarks, "more line").chain(so.then(|| IS_INVALID.to_owned())),
+        )
     }
+}
+
+/// A large cluster would otherwise fill the screen with a row for each node.
+fn abridged(mut rows: impl Iterator<Item = String>, noun: &str) -> impl Iterator<Item = String> {
+    const MAX_ROWS: usize = 10;
+    let shown: Vec<String> = rows.by_ref().take(MAX_ROWS).collect();
+    shown.into_iter().chain(not_shown(rows.count(), noun))
 }
 
 fn labelled(
