@@ -289,3 +289,13 @@ fn a_flag_that_is_added_to_a_saved_scenario_does_not_excuse_its_failure() {
         !judge(&Options::of_scenario(ScenarioFile::new("saved", saved)).unwrap(), 1).is_valid()
     );
 }
+
+#[test]
+fn a_node_that_is_down_for_the_whole_run_is_not_blamed() {
+    options("");
+    let scenario = "workload = 'generated'\nnodes = ['h00003']\nmust-serve = 'cluster'\njudged-as = 'seed'\n\
+                    steps = [{ at = 0, kill = 'all' }, { at = 1, node = 'h00003', op = 'get', value = { key = 0 } }]";
+    assert!(
+        judge(&Options::of_scenario(ScenarioFile::new("down", scenario)).unwrap(), 1).is_valid()
+    );
+}

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::run_workload::RunWorkload;
-use crate::checker::stats;
+use crate::checker::{Unreachable, stats};
 use crate::compact::CollectCompact;
 use crate::error_code::ErrorCode;
 use crate::record::absences::{Absence, absences};
@@ -29,12 +29,14 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
 /// The kinds of operation that never succeeded, but whose failures are all excused. In a custom workload, an operation
 /// may need one particular node, which random faults can keep down for a whole run, or it may lose every conflict.
 ///
-/// Empty for Maelstrom's workloads, which keep Maelstrom's rule, and if nothing succeeded at all.
+/// Empty for Maelstrom's workloads, which keep Maelstrom's rule, and if running nodes were asked, but nothing succeeded.
 pub fn excused_kinds(input: &Input) -> Vec<&'static str> {
     let RunWorkload::Custom(_) = input.workload() else { return vec![] };
     let mut never_ok = stats::check(input.history, |_| true).never_ok;
-    let mut operations = operations_for(input.history, Purpose::WORKLOAD);
-    if never_ok.is_empty() || !operations.any(|(.., completed)| completed.is_some_and(is_success)) {
+    let all = || operations_for(input.history, Purpose::WORKLOAD);
+    let has_success = all().any(|(.., completed)| completed.is_some_and(is_success));
+    let had_chance = Unreachable::find(input.history, input.nodes, true).count() < all().count();
+    if never_ok.is_empty() || (had_chance && !has_success) {
         return vec![];
     }
     let has_faults = !absences(input.history).is_empty() || !partitions(input.history).is_empty();
