@@ -97,6 +97,7 @@ impl<W: Workload> CustomClient<W> {
         let Some(Invocation { f, attempts, unknown, .. }) = self.operation.take() else {
             return last;
         };
+        let has_succeeded = attempts.last().is_some_and(|it| it.has_succeeded);
         match (last, unknown) {
             (Ok(ClientStep::Done(Value::Json(response))), None)
                 if attempts.iter().any(|it| it.f == f && it.has_succeeded)
@@ -108,7 +109,7 @@ impl<W: Workload> CustomClient<W> {
                 Err((Kind::Info, failure))
             }
             (Ok(ClientStep::Done(Value::Json(mut response))), unknown)
-                if unknown.is_none() || replies::is_success::<W>(f, &response) =>
+                if unknown.is_none() || has_succeeded && replies::is_success::<W>(f, &response) =>
             {
                 self.responses.extend(serde::Deserialize::deserialize(&response).ok());
                 self.annotate(&mut response, f, &attempts);
@@ -132,8 +133,10 @@ impl<W: Workload> CustomClient<W> {
         if name(first) != name(last) {
             response[ANSWERED_BY] = name(last).into();
         }
-        // An operation may consist only of other kinds of request. Then the last kind decides.
-        let f = attempts.iter().find(|it| it.f == f).unwrap_or(last).f;
+        // An operation without an `_ok` response of its own may consist of other kinds of request. Then the last one decides.
+        let is_compound =
+            attempts.iter().all(|it| it.f != f) && replies::is_success::<W>(f, response);
+        let f = if is_compound { last.f } else { f };
         let successes = attempts.iter().filter(|it| it.f == f && it.has_succeeded).map(name);
         if successes.clone().ne([name(last)]) {
             response[SUCCEEDED_AT] = successes.collect();

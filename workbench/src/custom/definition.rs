@@ -39,7 +39,8 @@ pub trait Workload: Sized + 'static {
     /// and another request's success, such as `release_ok`, is malformed.
     type Response: DeserializeOwned;
 
-    /// Plans a request. `number` is different for each request of a run, so it can serve as a unique value.
+    /// Plans a request. `number` is different for each request of a run, so it can serve as a unique value. The
+    /// probes of `--must-serve` and `--liveness` come from here too, with numbers above a billion.
     ///
     /// All requests are planned before any reply arrives, so that a run can be shrunk. If a request depends on an
     /// earlier reply, implement [`prepare`](Self::prepare).
