@@ -12,9 +12,6 @@ use super::seed_outcome::{FEW_OPERATIONS, VACUOUS_SCENARIO};
 /// Faults can keep a correct cluster from serving in many runs, but it must serve in at least one run of this many.
 const RUNS_PER_SERVED_RUN: u64 = 25;
 
-/// In a sweep with fewer runs, faults alone may have spoiled them all.
-const MIN_RUNS: u64 = 40;
-
 /// Whether `rarely_served` is too many of `runs` valid runs. Runs with few operations don't count.
 pub(super) fn is_rarely_served(rarely_served: u64, runs: u64) -> bool {
     runs.saturating_sub(rarely_served) * RUNS_PER_SERVED_RUN < runs
@@ -81,7 +78,7 @@ impl SweepNumbers {
         }
         let runs = self.valid.saturating_sub(count(FEW_OPERATIONS));
         let rarely_served = count(Finding::RARELY_SERVED.name());
-        (self.failed() == 0 && runs >= MIN_RUNS && is_rarely_served(rarely_served, runs)).then(|| {
+        (self.failed() == 0 && runs >= RUNS_PER_SERVED_RUN && is_rarely_served(rarely_served, runs)).then(|| {
             format!("too few requests were answered in {rarely_served} of the {runs} runs that are large enough to tell")
         })
     }

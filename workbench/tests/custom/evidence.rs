@@ -151,12 +151,13 @@ fn a_server_that_stops_is_explained() {
 
 #[test]
 fn a_valid_run_says_what_it_has_not_tested() {
-    let run = run("stops --must-serve none");
-    assert!(
-        run.printed().contains("Not tested      the final state of stops"),
-        "{}",
-        run.printed()
-    );
+    for (nodes, words) in [
+        ("stops --must-serve none", "the final state of stops"),
+        ("open1,open2 --must-serve every-node --concurrency 1", "the final state of open2"),
+    ] {
+        let printed = run(nodes).printed();
+        assert!(printed.contains(&format!("Not tested      {words}")), "{printed}");
+    }
 }
 
 #[test]

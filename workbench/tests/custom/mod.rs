@@ -1,6 +1,7 @@
 //! Workloads that users define. The contract suite tests them with every command.
 
 mod attempts;
+mod compound;
 mod evidence;
 mod faults;
 mod generated_clients;

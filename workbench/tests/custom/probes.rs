@@ -133,7 +133,11 @@ fn each_verdict_names_its_evidence() {
         ("correct --must-serve every-node", Verdict::Valid, "refused every register"),
         ("correct,replica", Verdict::Valid, "error 11"),
         ("slow", Verdict::Valid, "so this run shows little"),
-        ("correct,other --must-serve every-node", Verdict::Unknown, "the client never chose other"),
+        (
+            "correct,other --must-serve every-node",
+            Verdict::Unknown,
+            "neither started nor succeeded at other",
+        ),
         ("late", Verdict::Invalid, "no register succeeded in the main phase"),
         ("invents", Verdict::Invalid, "nobody registered 99"),
         ("stops,other", Verdict::Invalid, "Why stops completed no register"),
@@ -152,6 +156,7 @@ fn a_sweep_of_valid_runs_is_unknown_if_nearly_all_were_rarely_served() {
     let outcomes = ["slow", "correct", "correct --rate 4"].map(outcome);
     for (counts, verdict, has_warning) in [
         ([50, 0, 0], Verdict::Unknown, true),
+        ([30, 0, 20], Verdict::Unknown, true),
         ([99, 1, 50], Verdict::Unknown, true),
         ([10, 0, 50], Verdict::Valid, true),
         ([90, 10, 0], Verdict::Valid, false),

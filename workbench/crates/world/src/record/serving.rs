@@ -62,7 +62,7 @@ pub struct ServingProbes {
     /// The kinds of operation that were only refused, which is correct if their data is used up.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exhausted: Vec<String>,
-    /// The nodes that had to serve, but that the workload's client never chose.
+    /// The nodes that had to serve, but at which some kind of operation neither started nor succeeded.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unasked: Vec<String>,
     /// Whether the workload's checker judges the probes too.

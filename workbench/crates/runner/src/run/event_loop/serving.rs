@@ -44,7 +44,7 @@ const MIN_ROUNDS: usize = 2;
 
 /// While other nodes answer in its place, a node gets this many rounds for each node of the cluster. A client may route
 /// its requests by key, or follow redirects.
-const ROUNDS_TO_REACH_NODE: usize = 20;
+const ROUNDS_TO_REACH_NODE: usize = 50;
 
 /// Limits the work of counting, at a very high `--rate`.
 const MAX_UNSENT: usize = 100_000;
@@ -149,22 +149,19 @@ impl EventLoop<'_> {
         for nodes in members.chunks(group) {
             let first = self.history.operations().len();
             self.probe_until_served(nodes).await?;
-            let owed = self.owed_kinds(nodes, first);
-            // A node needn't serve a kind of request that its clients never send there.
-            let missed = owed.iter().filter(|f| self.misses(nodes, first).any(|it| it.f == **f));
-            for f in missed.map(|f| f.to_string()) {
-                if !self.may_be_exhausted(&f, nodes, first) {
-                    probes.missing.push(f);
-                } else if !probes.exhausted.contains(&f) {
+            for f in self.owed_kinds(nodes, first).into_iter().map(str::to_owned) {
+                if self.may_be_exhausted(&f, nodes, first) {
+                    probes.exhausted.retain(|other| *other != f);
                     probes.exhausted.push(f);
+                } else if self.misses(nodes, first).any(|it| it.f == f) {
+                    probes.nodes = self.names(nodes);
+                    probes.missing.push(f);
+                } else {
+                    probes.unasked = self.names(nodes);
                 }
             }
-            if !probes.missing.is_empty() {
-                probes.nodes = self.names(nodes);
+            if !probes.missing.is_empty() || !probes.unasked.is_empty() {
                 break;
-            }
-            if self.outcomes_at(nodes, first).next().is_none() {
-                probes.unasked.extend(self.names(nodes));
             }
         }
         Ok(probes)
@@ -198,7 +195,7 @@ impl EventLoop<'_> {
         Ok(())
     }
 
-    /// Sends `node` one probe of each kind. Stops after a timeout, because the other probes would probably wait too.
+    /// Sends `node` one probe of each kind.
     async fn probe_node(&mut self, node: usize) -> Result<(), Error> {
         let number = self.history.operations().len();
         let mut requests = self.session.probe_of_each_kind(&self.history, number);
@@ -206,13 +203,9 @@ impl EventLoop<'_> {
             requests.extend(self.session.probes_of_final_kinds());
         }
         for request in requests {
-            let index = self.history.operations().len();
             let worker = self.workers.of_node(node, self.session.as_ref(), &mut self.clients);
             self.invoke(worker, request, false);
             self.advance_while(Self::any_busy).await?;
-            if self.completions(index).any(|event| event.failure == Some(Failure::Timeout)) {
-                break;
-            }
         }
         Ok(())
     }

@@ -80,8 +80,8 @@ impl Answers {
         let sent = || operations_for(history, &[Purpose::Planned]).map(|(_, it, _)| it.time);
         let last_sent = sent().last().unwrap_or_default();
         let (unsent, end) = unsent.map_or((0, last_sent), |it| (it.count, it.until));
-        let all = || requests(input, Purpose::WORKLOAD, end, Duration::MAX);
-        if needs_each_kind && let Some(f) = unanswered_kind(&all()) {
+        let unanswered = |purposes| unanswered_kind(&requests(input, purposes, end, Duration::MAX));
+        if needs_each_kind && let Some(f) = unanswered(Purpose::WORKLOAD) {
             let shortfall = Some(format!("no {f} succeeded before the liveness check"));
             return Some(Answers { shortfall, priority: Priority::Undecided, ..served });
         }
@@ -96,7 +96,9 @@ impl Answers {
         } else {
             kinds(&sent).into_iter().find_map(of_kind).or_else(|| unanswered_third(&sent, end))
         };
-        Some(Answers { shortfall, ..served })
+        let finals = if may_keep_refusing(history) { Purpose::WORKLOAD } else { &[Purpose::Final] };
+        let of_finals = || Some(format!("no final {} succeeded", unanswered(finals)?));
+        Some(Answers { shortfall: shortfall.or_else(of_finals), ..served })
     }
 }
 
@@ -171,11 +173,6 @@ fn unanswered_kind(requests: &[SentRequest]) -> Option<&'static str> {
     kinds(requests).into_iter().find(|f| !requests.iter().any(|it| it.f == *f && it.is_answered))
 }
 
-/// At most half of the requests are excused. If kills are frequent, every request that hangs overlaps with one.
-fn owed(requests: usize, excused: usize) -> usize {
-    requests - excused.min(requests / 2)
-}
-
 fn weight<'a>(requests: impl Iterator<Item = &'a SentRequest>) -> usize {
     requests.map(|request| request.weight).sum()
 }
@@ -186,8 +183,9 @@ fn rarely_answered(f: &str, requests: &[SentRequest]) -> Option<String> {
     };
     let answers = |node| at(node).filter(|it| it.is_answered).count();
     let planned = |node| answers(node) + weight(at(node).filter(|it| !it.is_answered));
-    let excused = |node| at(node).filter(|it| it.is_excused).count();
-    let serves = |node| 2 * answers(node) >= owed(planned(node), excused(node));
+    // At most half is excused. If kills are frequent, every request that hangs overlaps with one.
+    let excused = |node| at(node).filter(|it| it.is_excused).count().min(planned(node) / 2);
+    let serves = |node| 2 * answers(node) >= planned(node) - excused(node);
     let is_leader = |node| answers(Some(node)) >= MIN_SAMPLE && serves(Some(node));
     (!serves(None) && !asked_nodes(requests).into_iter().any(is_leader)).then(|| {
         let (answers, sent) = (answers(None), at(None).count());
@@ -206,7 +204,9 @@ fn lagging_node(f: &str, requests: &[SentRequest], input: &Input) -> Option<Stri
         let own = all().filter(|it| it.succeeded_at.contains(&node)).count();
         let asked = || all().filter(|it| it.node == node && !it.is_excused);
         let elsewhere = asked().filter(|it| is_elsewhere(it)).count();
-        let share = successes * owed(weight(asked()), elsewhere) / weight(all());
+        // Redirects may be intended, so they count half. Even if every request starts here, an equal share is enough.
+        let share = successes * (weight(asked()) - elsewhere / 2) / weight(all());
+        let share = share.min(successes / input.nodes.count());
         (2 * own < share && own + MIN_SAMPLE <= share)
             .then(|| format!("{name} answered {own} of the {successes} successful {f} requests"))
     })

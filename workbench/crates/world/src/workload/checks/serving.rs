@@ -95,8 +95,7 @@ impl Serving {
 fn success_in_words(must_serve: MustServe, probes: &ServingProbes) -> String {
     let who = match must_serve {
         MustServe::EveryNode if probes.unasked.is_empty() => "every node",
-        MustServe::EveryNode => "the nodes that were asked",
-        MustServe::Cluster | MustServe::None => "the cluster",
+        _ => "the cluster",
     };
     if probes.exhausted.is_empty() {
         return format!("{who} served clients");
