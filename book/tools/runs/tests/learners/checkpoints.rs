@@ -38,7 +38,7 @@ fn partial_servers(challenge: &str) -> Option<Vec<Program>> {
             return Some(vec![
                 mutations::named("heartbeat-equal-counter"),
                 mutations::named("heartbeat-own-counter"),
-                gives_up_on_peers(),
+                gives_up_on_peers(challenge),
             ]);
         }
         "raft-election" => {
@@ -104,7 +104,7 @@ fn a_server_with_the_rules_so_far_reaches_its_checkpoint_but_not_the_next() {
             continue;
         };
         let start = match *challenge {
-            "heartbeat" => gives_up_on_peers(),
+            "heartbeat" => gives_up_on_peers(challenge),
             "heartbeat-gossip" => named("heartbeat"),
             "paxos" => named("quorum"),
             "backup-views" => named("backup-sync"),

@@ -47,8 +47,12 @@ pub fn add(table: &mut Table) {
 }
 
 /// The faults of a sweep are too short to expose this server.
-pub fn gives_up_on_peers() -> Program {
-    twisted::<Detector, Twist>(&[GivesUp])
+pub fn gives_up_on_peers(challenge: &str) -> Program {
+    twisted::<Detector, Twist>(if challenge == "heartbeat" {
+        &[Direct, GivesUp]
+    } else {
+        &[GivesUp]
+    })
 }
 
 #[derive(Clone, Copy, PartialEq)]

@@ -12,10 +12,11 @@ use crate::{keep, small_runs};
 
 include!(concat!(env!("OUT_DIR"), "/epidemics.rs"));
 
-pub const COMMANDS: [&str; 5] = [
+pub const COMMANDS: [&str; 6] = [
     "make simulate MODULE=epidemic SCENARIO=book/scenarios/one-value.toml",
     "make simulate MODULE=epidemic SCENARIO=book/scenarios/one-value.toml FLAGS=\"--node-count 1000\"",
     "make simulate MODULE=epidemic SCENARIO=book/scenarios/one-value.toml FLAGS=\"--loss 0.3\"",
+    "make simulate MODULE=broadcast-3d SCENARIO=book/scenarios/one-value.toml",
     "make simulate MODULE=broadcast-3d SCENARIO=book/scenarios/root-cut-off.toml",
     "make simulate MODULE=epidemic SCENARIO=book/scenarios/root-cut-off.toml",
 ];
