@@ -46,12 +46,12 @@ struct Invocation<W: Workload> {
     f: &'static str,
     future: Pin<Box<dyn Future<Output = ()>>>,
     mailbox: Rc<RefCell<Mailbox<W>>>,
-    attempts: Vec<Attempt>,
+    attempts: Vec<SentAttempt>,
     /// An attempt that may have taken effect.
     unknown: Option<Failure>,
 }
 
-struct Attempt {
+struct SentAttempt {
     f: &'static str,
     route: Route,
     has_succeeded: bool,
@@ -88,7 +88,7 @@ impl<W: Workload> CustomClient<W> {
         }
         let backoff = std::mem::take(&mut operation.mailbox.borrow_mut().backoff);
         let route = Route::new(node, backoff, timeout);
-        operation.attempts.push(Attempt { f: request.f, route, has_succeeded: false });
+        operation.attempts.push(SentAttempt { f: request.f, route, has_succeeded: false });
         Ok(ClientStep::Send(body(request.f, request.value.as_ref())))
     }
 
@@ -127,9 +127,9 @@ impl<W: Workload> CustomClient<W> {
     }
 
     /// Adds what the checks of service need to know, because a stored run has neither the attempts nor the types.
-    fn annotate(&self, response: &mut Json, f: &str, attempts: &[Attempt]) {
+    fn annotate(&self, response: &mut Json, f: &str, attempts: &[SentAttempt]) {
         let (Some(first), Some(last)) = (attempts.first(), attempts.last()) else { return };
-        let name = |attempt: &Attempt| self.nodes[attempt.route.node].as_str();
+        let name = |attempt: &SentAttempt| self.nodes[attempt.route.node].as_str();
         if name(first) != name(last) {
             response[ANSWERED_BY] = name(last).into();
         }
@@ -204,7 +204,7 @@ impl<W: Workload> internal::Client for CustomClient<W> {
     }
 }
 
-fn gave_up(attempts: &[Attempt], last: &Json) -> Failure {
+fn gave_up(attempts: &[SentAttempt], last: &Json) -> Failure {
     let kind = last["type"].as_str().unwrap_or_default();
     let text = format!("the client still got {kind} after {}", counted(attempts.len(), "attempt"));
     Failure::Reply { code: serde_json::json!(ErrorCode::TemporarilyUnavailable), text }
