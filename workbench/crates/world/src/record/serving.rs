@@ -1,7 +1,7 @@
 //! Records the *serving check* (`--must-serve`), which requires the nodes to serve clients once the faults have ended.
 //!
-//! The history holds the record only if the run had something to prove: it sent probes, or a final request failed. It
-//! also holds it if the liveness check needs [`ServingRecord::requires_successes`].
+//! The history holds the record only if the run had something to prove: it sent probes, a reply was late, or a final
+//! request failed. It also holds it if the liveness check needs [`ServingRecord::requires_successes`].
 
 use std::borrow::Cow;
 

@@ -1,6 +1,6 @@
 //! Runs the serving check (`--must-serve`): once the faults have ended, the nodes must serve clients again.
 //!
-//! If every operation has succeeded in time and no node was out, the history is evidence enough. Otherwise, the check sends
+//! If every operation has succeeded and no node was out, the history is evidence enough. Otherwise, the check sends
 //! requests of its own, called *probes*. A node gets one probe of each kind, and the nodes take turns until each kind
 //! has succeeded. Only one probe is in flight at a time, so probes can't conflict with each other:
 //!
@@ -69,12 +69,17 @@ impl EventLoop<'_> {
             self.propagation = propagation;
             probes = Some(sent?);
         }
-        let has_failed_finals = is_required
-            && self.completions(0).any(|event| event.is_final && event.failure.is_some());
+        let limit = max_wait(self.plan.end());
+        let needs_judging = self.history.pairs().any(|(_, start, end)| {
+            end.is_some_and(|it| match it.failure {
+                Some(_) => it.is_final,
+                None => it.time > start.time + limit,
+            })
+        });
         let requires_successes =
             self.plan.custom_workload.is_some() && !self.session.may_keep_refusing();
         if probes.is_some()
-            || has_failed_finals
+            || is_required && needs_judging
             || requires_successes && self.plan.liveness.is_some()
         {
             let now = self.now();
@@ -120,10 +125,7 @@ impl EventLoop<'_> {
         // Nodes that never reply, even without faults, have failed already. Don't keep their author waiting.
         let has_faults = self.plan.has_partitions() || self.settings.conditions.loss > 0.0;
         let is_silent = self.completions(0).all(|event| event.failure == Some(Failure::Timeout));
-        let limit = max_wait(self.plan.end());
-        let is_served = self.history.pairs().all(|(_, start, end)| {
-            end.is_none_or(|end| self.session.is_success(end) && end.time <= start.time + limit)
-        });
+        let is_served = self.completions(0).all(|event| self.session.is_success(event));
         (has_faults || !is_silent) && (!is_served || self.has_untested_node())
     }
 

@@ -26,7 +26,7 @@ use crate::record::classification::{
     Purpose, answering_nodes, is_success, max_wait, operations_for,
 };
 use crate::record::liveness::liveness_start;
-use crate::record::serving::{MustServe, ServingRecord, Unsent, first_probe};
+use crate::record::serving::{MustServe, ServingRecord, Unsent};
 use crate::record::steady_state::Measurement;
 use crate::text::counted;
 use crate::time::Time;
@@ -61,7 +61,7 @@ struct SentRequest {
 }
 
 impl Answers {
-    /// Returns `None` if the run had neither probes nor unsent operations. `verdict` is that of
+    /// Returns `None` if the run had nothing to prove. `verdict` is that of
     /// the other checks. With `needs_each_kind`, a kind without any answer makes the verdict unknown.
     pub fn check(
         input @ Input { history, .. }: &Input,
@@ -69,7 +69,8 @@ impl Answers {
         needs_each_kind: bool,
     ) -> Option<Answers> {
         let unsent = Unsent::find(history).map(|(_, unsent)| unsent);
-        if liveness_start(history).is_none() && first_probe(history).is_none() && unsent.is_none() {
+        let has_check = liveness_start(history).is_some() || ServingRecord::find(history).is_some();
+        if !has_check && unsent.is_none() {
             return None;
         }
         let (counts, priority) = (WorkloadCounts::of(history), Priority::Warning);
