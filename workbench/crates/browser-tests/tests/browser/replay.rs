@@ -16,6 +16,7 @@ crate::tests![
     pausing_clears_the_crosses_of_earlier_losses,
     setup_messages_are_not_drawn,
     play_is_on_the_screen_with_the_cluster,
+    the_player_of_a_large_cluster_stays_short,
 ];
 
 /// The viewports of a phone and a small laptop, without the browser's own bars.
@@ -253,4 +254,15 @@ async fn play_is_on_the_screen_with_the_cluster(browser: &Browser) -> Result<()>
         page.close().await?;
     }
     Ok(())
+}
+
+async fn the_player_of_a_large_cluster_stays_short(browser: &Browser) -> Result<()> {
+    let mut trace = empty_trace(1000);
+    (trace["values"], trace["told"], trace["copies"]) = (json!([7]), json!([[7]]), json!([[]]));
+    let page = open_trace(browser, LAPTOP, &trace).await?;
+    page.wait_for("document.body.innerText.includes('missing from n1, n2, n3 and 996 more')")
+        .await?;
+    let height: f64 = page.evaluate("document.querySelector('run-replay').offsetHeight").await?;
+    assert!(height < 1000.0, "the player is {height} pixels high");
+    page.close().await
 }

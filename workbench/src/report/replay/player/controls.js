@@ -72,7 +72,8 @@ class Controls {
   assemble() {
     const { trace, cards } = this;
     const { title, meanings } = this.side;
-    const side = make("div", { class: "replay-side" }, make("p", { class: "replay-title" }, title), this.values);
+    const panel = make("div", { class: "replay-panel" }, this.values);
+    const side = make("div", { class: "replay-side" }, make("p", { class: "replay-title" }, title), panel);
     if (meanings.length) side.append(legend(...meanings));
     // A single value can be clicked. A choice would need room that the pictures can use.
     if (trace.values.length > 1) side.append(this.followLabel);
@@ -144,7 +145,8 @@ class Controls {
     }
     const side = (number) => {
       const names = sides.flatMap((of, node) => (of === number ? [this.trace.nameOf(node)] : []));
-      return make("span", { class: number === 0 ? "replay-cut-off" : "" }, names.join(" "));
+      const text = names.length > MOST_NAMES ? listed(names) : names.join(" ");
+      return make("span", { class: number === 0 ? "replay-cut-off" : "" }, text);
     };
     this.network.replaceChildren("Partition: ", side(0), " | ", side(1));
   }

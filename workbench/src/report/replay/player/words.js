@@ -13,9 +13,14 @@ const duration = (time) => {
 /** `1 message`, `2 messages` */
 const counted = (count, thing) => `${count} ${thing}${count === 1 ? "" : "s"}`;
 
-/** `n0, n1 and n2` */
-const listed = (names) =>
-  names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
+/** A list has at most this many names. */
+const MOST_NAMES = 25;
+
+/** `n0, n1 and n2`, or in a large cluster, `n0, n1, n2 and 97 more` */
+const listed = (names) => {
+  if (names.length > MOST_NAMES) return listed([...names.slice(0, 3), `${names.length - 3} more`]);
+  return names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
+};
 
 /** What a message is, as in `broadcast of 17`. */
 const kindOf = (trace, message) => {
