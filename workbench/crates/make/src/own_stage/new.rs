@@ -123,6 +123,7 @@ impl NewStage<'_> {
             Some(from) if solution.is_some_and(|solution| solution.is_wrong) => {
                 format!("starts as a copy of {from}, which is wrong on purpose")
             }
+            Some(from) if solution.is_some() => format!("starts as a copy of the solution {from}"),
             Some(from) => format!("starts as a copy of {from}"),
             None => "answers `init`, and nothing else yet".into(),
         };

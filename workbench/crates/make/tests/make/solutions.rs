@@ -20,7 +20,7 @@ fn a_new_stage_gets_the_server_the_challenge_and_the_flags() {
     for typed in ["two-words", "two_words", "two_words.rs", "book/solutions/two_words.rs"] {
         let folder = with_solutions(Folder::new());
         let text = folder.does(&format!("make new MODULE=mine FROM={typed}"));
-        assert_contains(&text, "mine/ starts as a copy of two-words. ");
+        assert_contains(&text, "mine/ starts as a copy of the solution two-words. ");
         assert_eq!(folder.read("mine/src/lib.rs"), "//! A solution.\n");
         assert_contains(&folder.read("mine/src/main.rs"), "use mine::Server;");
         let run = folder.does("make run MODULE=mine");
