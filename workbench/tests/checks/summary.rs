@@ -32,6 +32,22 @@ fn invalid_summaries_match_the_snapshot() {
 }
 
 #[test]
+fn a_large_cluster_does_not_get_a_row_for_every_node() {
+    let mut run = Run::new();
+    run.broadcast_ok(100..101, 0);
+    for node in 0..14 {
+        let read = run.final_read_of(200, node as u64, node);
+        run.returned(200, read, [json!(99)]);
+    }
+    let summary = summary(&run.check(Broadcast), &[]);
+    for (row, rest) in [("is missing 1 value", "4 more nodes"), ("never broadcast", "4 more lines")]
+    {
+        assert_eq!(summary.matches(row).count(), 10, "{summary}");
+        assert!(summary.contains(rest), "{summary}");
+    }
+}
+
+#[test]
 fn odd_reads_are_reported_and_do_not_change_the_verdict() {
     let mut run = Run::new();
     for _ in 0..4 {
