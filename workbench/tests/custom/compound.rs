@@ -31,11 +31,11 @@ enum Response {
     Busy,
 }
 
-struct Compound;
+struct Compound<const CAN_RUN_OUT: bool>;
 
-impl Workload for Compound {
-    const NAME: &str = "compound";
-    const MAY_KEEP_REFUSING: bool = false;
+impl<const CAN_RUN_OUT: bool> Workload for Compound<CAN_RUN_OUT> {
+    const NAME: &str = if CAN_RUN_OUT { "finite-compound" } else { "compound" };
+    const MAY_KEEP_REFUSING: bool = CAN_RUN_OUT;
     type Request = Request;
     type Response = Response;
 
@@ -107,7 +107,7 @@ impl Handler for Server {
 }
 
 fn stage() -> Stage {
-    Stage::with_flags("", "").with_workload::<Compound>()
+    Stage::with_flags("", "").with_workload::<Compound<false>>()
 }
 
 fn scenario(text: &str) -> Simulated {
@@ -119,8 +119,9 @@ fn each_kind_of_request_needs_successes_of_its_own() {
     for (nodes, verdict, words) in [
         ("n0,n1,n2,n3,n4,n5,n6", Verdict::Valid, "every node served clients"),
         ("no-puts", Verdict::Invalid, "no-puts completed no put"),
-        ("n0,no-puts", Verdict::Unknown, "neither started nor succeeded at no-puts"),
-        ("no-dumps", Verdict::Valid, "no final dump succeeded, so this run shows little"),
+        ("n0,no-puts", Verdict::Unknown, "If that is intended, use --must-serve cluster"),
+        ("no-dumps", Verdict::Valid, "no-dumps completed no final dump"),
+        ("n0,no-dumps", Verdict::Valid, "no-dumps completed no final dump"),
     ] {
         let flags = format!(
             "-w compound --time-limit 3 --rate 100 --must-serve every-node --nodes {nodes}"
@@ -128,8 +129,17 @@ fn each_kind_of_request_needs_successes_of_its_own() {
         let run = stage().simulate::<Server>(&flags, 1);
         let printed = run.printed().split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(run.results.verdict == verdict && printed.contains(words), "{nodes}: {printed}");
-        assert_eq!(printed.contains("shows little"), words.contains("shows little"), "{printed}");
+        assert_eq!(printed.contains("shows little"), nodes.contains("no-dumps"), "{printed}");
     }
+}
+
+#[test]
+fn final_requests_may_find_nothing_if_the_data_can_run_out() {
+    let stage = Stage::with_flags("", "").with_workload::<Compound<true>>();
+    let run = stage
+        .simulate::<Server>("-w finite-compound --time-limit 3 --rate 100 --nodes no-dumps", 1);
+    assert_eq!(run.results.verdict, Verdict::Valid);
+    assert!(!run.printed().contains("Evidence"), "{}", run.printed());
 }
 
 #[test]

@@ -136,7 +136,7 @@ fn each_verdict_names_its_evidence() {
         (
             "correct,other --must-serve every-node",
             Verdict::Unknown,
-            "neither started nor succeeded at other",
+            "other, where some kind of operation",
         ),
         ("late", Verdict::Invalid, "no register succeeded in the main phase"),
         ("invents", Verdict::Invalid, "nobody registered 99"),

@@ -81,8 +81,8 @@ impl Answers {
         let sent = || operations_for(history, &[Purpose::Planned]).map(|(_, it, _)| it.time);
         let last_sent = sent().last().unwrap_or_default();
         let (unsent, end) = unsent.map_or((0, last_sent), |it| (it.count, it.until));
-        let unanswered = |purposes| unanswered_kind(&requests(input, purposes, end, Duration::MAX));
-        if needs_each_kind && let Some(f) = unanswered(Purpose::WORKLOAD) {
+        let all = || requests(input, Purpose::WORKLOAD, end, Duration::MAX);
+        if needs_each_kind && let Some(f) = unanswered_kind(&all()) {
             let shortfall = Some(format!("no {f} succeeded before the liveness check"));
             return Some(Answers { shortfall, priority: Priority::Undecided, ..served });
         }
@@ -91,15 +91,13 @@ impl Answers {
             return Some(Answers { has_few_operations: true, ..served });
         }
         let sent = weighted(requests(input, &[Purpose::Planned], end, max_wait(end)), planned, end);
-        let of_kind = |f| rarely_answered(f, &sent).or_else(|| lagging_node(f, &sent, input));
+        let of_kind = |f| rarely_answered(f, &sent, end).or_else(|| lagging_node(f, &sent, input));
         let shortfall = if 2 * sent.len() < MIN_OPERATIONS {
             Some(format!("waiting clients sent only {} of {planned} planned requests", sent.len()))
         } else {
             kinds(&sent).into_iter().find_map(of_kind).or_else(|| unanswered_third(&sent, end))
         };
-        let finals = if may_keep_refusing(history) { Purpose::WORKLOAD } else { &[Purpose::Final] };
-        let of_finals = || Some(format!("no final {} succeeded", unanswered(finals)?));
-        Some(Answers { shortfall: shortfall.or_else(of_finals), ..served })
+        Some(Answers { shortfall: shortfall.or_else(|| refused_final(&sent, input)), ..served })
     }
 }
 
@@ -178,7 +176,7 @@ fn weight<'a>(requests: impl Iterator<Item = &'a SentRequest>) -> usize {
     requests.map(|request| request.weight).sum()
 }
 
-fn rarely_answered(f: &str, requests: &[SentRequest]) -> Option<String> {
+fn rarely_answered(f: &str, requests: &[SentRequest], end: Time) -> Option<String> {
     let at = |node: Option<usize>| {
         requests.iter().filter(move |it| it.f == f && node.is_none_or(|node| it.node == node))
     };
@@ -191,8 +189,8 @@ fn rarely_answered(f: &str, requests: &[SentRequest]) -> Option<String> {
     (!serves(None) && !asked_nodes(requests).into_iter().any(is_leader)).then(|| {
         let (answers, sent) = (answers(None), at(None).count());
         let note = if planned(None) > sent { ", and kept their clients waiting" } else { "" };
-        let sent = counted(sent, &format!("{f} request"));
-        format!("the nodes answered {answers} of {sent} in time{note}")
+        let (sent, seconds) = (counted(sent, &format!("{f} request")), max_wait(end).as_secs_f64());
+        format!("the nodes answered {answers} of {sent} within {seconds:.1} s{note}")
     })
 }
 
@@ -204,7 +202,7 @@ fn lagging_node(f: &str, requests: &[SentRequest], input: &Input) -> Option<Stri
     input.nodes.iter().enumerate().find_map(|(node, name)| {
         let own = all().filter(|it| it.succeeded_at.contains(&node)).count();
         let asked = || all().filter(|it| it.node == node && !it.is_excused);
-        let elsewhere = asked().filter(|it| is_elsewhere(it)).count();
+        let elsewhere = weight(asked().filter(|it| is_elsewhere(it)));
         // Redirects may be intended, so they count half. Even if every request starts here, an equal share is enough.
         let share = successes * (weight(asked()) - elsewhere / 2) / weight(all());
         let share = share.min(successes / input.nodes.count());
@@ -220,6 +218,18 @@ fn unanswered_third(requests: &[SentRequest], end: Time) -> Option<String> {
     };
     let third = ["first", "second", "last"][*thirds(false).difference(&thirds(true)).next()?];
     Some(format!("no request was answered in time in the {third} third of the main phase"))
+}
+
+/// Probes cover only the planned kinds, so any other kind must succeed at each node that must serve.
+fn refused_final(planned: &[SentRequest], input: &Input) -> Option<String> {
+    let (_, record) = ServingRecord::find(input.history).filter(|(_, it)| it.requires_successes)?;
+    let (probed, is_each) = (kinds(planned), record.must_serve == MustServe::EveryNode);
+    let group = |it: &SentRequest| (it.f, (is_each && !probed.contains(it.f)).then_some(it.node));
+    let finals = requests(input, &[Purpose::Final], record.from, Duration::MAX);
+    let served: BTreeSet<_> =
+        finals.iter().filter(|it| !it.succeeded_at.is_empty()).map(group).collect_compact();
+    let SentRequest { f, node, .. } = finals.iter().find(|it| !served.contains(&group(it)))?;
+    Some(format!("{} completed no final {f}, and MAY_KEEP_REFUSING is false", &input.nodes[*node]))
 }
 
 impl Check for Answers {

@@ -7,6 +7,7 @@
 //! 3. An *answer* is a success, or a refusal of a kind that also has successes, within a third of the main phase.
 //! 4. A run was *served* if half of each kind was answered, each third of the main phase had an answer, and each node
 //!    that must serve had half of its share of the successes. Planned requests count even if a node held them up.
+//!    At least ten must have been sent. Unless the data can run out, each kind of final request needs a success too.
 //! 5. A run that breaks rule 2 is invalid. A sweep in which hardly any run was served is unknown.
 //!
 //! This module judges rule 2, from the final requests and the event loop's probes. `answers` judges rules 3 and 4.

@@ -70,7 +70,7 @@ fn disks(history: &History) -> Option<String> {
 fn unasked_nodes(history: &History) -> Option<String> {
     let unasked = ServingRecord::find(history)?.1.probes?.unasked;
     let names = listed(unasked.iter());
-    (!unasked.is_empty()).then(|| format!("whether every node serves, because some kind of operation neither started nor succeeded at {names}. If that is intended, use --must-serve cluster"))
+    (!unasked.is_empty()).then(|| format!("{names}, where some kind of operation neither started nor succeeded. If that is intended, use --must-serve cluster"))
 }
 
 fn final_state(input: &Input) -> Option<String> {
