@@ -79,6 +79,7 @@ fn main() -> ExitCode {
     if let Some(server) = std::env::var_os(simulated::RUN_AS_SIMULATION) {
         return nodes::simulate(&server.to_string_lossy());
     }
+    signals::restore_sighup_for_children();
     let mut arguments = Arguments::from_args();
     arguments.test_threads.get_or_insert(AT_ONCE);
     // The slowest tests start first, so that the suite finishes sooner.

@@ -116,12 +116,15 @@ fn sigterm_ends_the_main_phase() {
     assert_eq!(finished.pids().len(), 5);
 }
 
-fn sighup_ends_a_run_unless_it_was_started_with_nohup() {
-    // If the tests run under nohup, children inherit the ignored SIGHUP. Installing a handler
-    // prevents that, because handlers aren't inherited.
+/// If the tests run under nohup, children inherit the ignored SIGHUP. Installing a handler prevents that, because
+/// handlers aren't inherited. Tokio never uninstalls it.
+pub fn restore_sighup_for_children() {
     let runtime = Builder::new_current_thread().enable_io().build().expect("a runtime");
     let _entered = runtime.enter();
     let _handler = signal(SignalKind::hangup()).expect("a handler");
+}
+
+fn sighup_ends_a_run_unless_it_was_started_with_nohup() {
     let start = |words: &str, flags: &str| {
         let launcher = Launcher::of("good").flags("-w echo --node-count 1").flags(flags);
         let mut running = launcher.after(words).start();
