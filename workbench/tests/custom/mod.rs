@@ -9,6 +9,7 @@ mod lease;
 mod model;
 mod probes;
 mod sessions;
+mod shares;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
