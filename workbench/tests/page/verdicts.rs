@@ -146,6 +146,23 @@ fn a_partition_that_cuts_no_link_has_no_caption_and_no_shading() {
 }
 
 #[test]
+fn a_large_partition_is_abridged_in_its_caption_but_not_in_the_table() {
+    let mut stored = Stored::new();
+    stored.operation("hello", "hello", None);
+    stored.message(&json!({"type": "echo"}));
+    let others: Vec<_> = (1..1000).map(|node| format!("n{node}")).collect();
+    let sides = format!("n0 | {}", others.join(" "));
+    stored.run["partitions"] = json!([{
+        "number": 0, "shape": "one", "sides": sides, "from": 0,
+        "until": null, "blocked": {"n0": ["n1"]},
+    }]);
+    let page = page(&stored);
+    let caption = text(&page, "run-replay li");
+    assert!(caption.contains("n0 | n1 n2") && caption.ends_with('…'), "{caption}");
+    assert!(text(&page, "#numbers").contains(&sides));
+}
+
+#[test]
 fn folded_and_omitted_explanations_are_counted_by_kind() {
     let mut stored = broadcasts(40);
     final_read(&mut stored, "n1", 2000, &(35..40).collect::<Vec<_>>());

@@ -46,6 +46,8 @@ const UNFOLDED: usize = 3;
 
 /// The maximum length of a sentence, which may quote long output from a node.
 const SENTENCE: usize = 1000;
+/// The maximum length of a partition's caption in the replay. The table of partitions names every node.
+const PARTITION_CAPTION: usize = 200;
 
 /// The style sheet that defines the colours of all pages.
 pub const THEME: &str = include_str!("theme.css");
@@ -210,7 +212,7 @@ pub(super) fn player(
     let mut captions = vec![];
     for partition in info.cutting_partitions() {
         let text = format!("The network is partitioned: {}.", partition.sides);
-        captions.push(Caption { at: partition.from, text });
+        captions.push(Caption { at: partition.from, text: truncate(&text, PARTITION_CAPTION) });
         let is_replaced = |at: &Time| info.cutting_partitions().any(|next| next.from == *at);
         if let Some(at) = partition.until.filter(|at| !is_replaced(at)) {
             captions.push(Caption { at, text: "The network is healed.".to_owned() });
