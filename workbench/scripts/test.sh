@@ -13,7 +13,8 @@ slow_tests='after_faults::every_check_finds table::every_invalid_run requirement
 many_servers='--config .cargo/many-servers.toml'
 unoptimised='--config .cargo/unoptimised.toml'
 
-cargo() { command ${CARGO:-cargo} "$@"; }
+# `command` would also avoid the recursion, but in bash 3.2 its failure ends the script, even before `||`.
+cargo() { env ${CARGO:-cargo} "$@"; }
 make_program() { sh workbench/crates/make/start.sh "$@"; }
 contains() { printf '%s\n' $1 | grep -qFx -e "$2"; }
 has_unit_tests() { grep -rqsE '#\[[a-z_:]*test[](]|cfg\(test\)' "$1/src"; }
