@@ -1,7 +1,7 @@
 //! Starts programs in a controlled environment, for tests that read their output.
 
 use std::ffi::OsStr;
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 /// The `workbench` that cargo has built.
 pub fn workbench() -> Command {
@@ -13,11 +13,12 @@ pub fn default_seed() -> String {
     std::env::var("WORKBENCH_SEED").unwrap_or_else(|_| "1".to_owned())
 }
 
-/// A command whose output doesn't depend on a random seed, or on the user's colour settings.
+/// A command whose output doesn't depend on a random seed, or on the user's terminal.
 pub fn isolated(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new(program);
     command.env("WORKBENCH_SEED", default_seed());
-    for variable in ["NO_COLOR", "CLICOLOR", "CLICOLOR_FORCE"] {
+    command.stdin(Stdio::null());
+    for variable in ["NO_COLOR", "CLICOLOR", "CLICOLOR_FORCE", "COLUMNS", "LINES"] {
         command.env_remove(variable);
     }
     command

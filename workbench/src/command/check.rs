@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use runner::console::{Console, print_stderr};
+use runner::console::{Console, Terminal, print_stderr};
 use world::error::Error;
 use world::numbers::whole;
 use world::text::{counted, wrap};
@@ -102,7 +102,8 @@ impl CheckArguments {
                 history.display()
             )));
         }
-        let (results, text) = judge_again(run.unwrap_or(&self.store), &Console::brief())?;
+        let console = Console::without_progress(Terminal::detect());
+        let (results, text) = judge_again(run.unwrap_or(&self.store), &console)?;
         print(&text)?;
         Ok(results.verdict.exit_status())
     }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
-use runner::console::print_stderr;
+use runner::console::{Terminal, print_stderr};
 use runner::run::ctrl_c::CtrlC;
 use workbench_make::build::SIMULATION_PREFIX;
 use workbench_make::{Invocation, Variable};
@@ -125,7 +125,9 @@ impl CompareArguments {
         each: impl Fn(SeedOutcome),
     ) -> Result<(), Error> {
         let name = self.name(index, program);
-        let simulation = StageProgram { stage: name.clone(), simulate: program.to_owned() };
+        // The outcomes are JSON, which needs no colours.
+        let simulation =
+            StageProgram::of(name.clone(), Some(program.to_owned()), Terminal::default());
         let mut judged = 0;
         let ended = simulation.sweep(&self.flags, count, |outcome| {
             each(outcome);

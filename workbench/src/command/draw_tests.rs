@@ -1,6 +1,7 @@
 //! Checks which commands and `make` goals imply `--draw`, the flag that randomises a run's settings for each seed.
 
 use clap::Parser;
+use runner::console::Terminal;
 use workbench_make::Invocation;
 
 use super::arguments::parse_from;
@@ -33,7 +34,7 @@ fn rate(words: Vec<String>) -> &'static str {
         Command::Sweep(sweep) | Command::Outcomes(sweep) => sweep.options(),
         Command::Shrink(shrink) => shrink.options(),
         Command::Watch(watch) => {
-            let (subject, curriculum) = watch.subject().unwrap();
+            let (subject, curriculum) = watch.subject(Terminal::default()).unwrap();
             let flags = curriculum.setup().unwrap().flags;
             let options = Options::parse(flags.iter().map(String::as_str)).unwrap();
             // `watch` starts both single runs, which get only `flags`, and sweeps. Both must treat the rate alike.

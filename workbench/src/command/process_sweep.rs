@@ -1,6 +1,7 @@
 //! `workbench sweep` and the hidden `workbench outcomes`, which run a program as real processes with many seeds.
 
 use clap::Args;
+use runner::console::Terminal;
 use workbench_make::Goal;
 use world::error::Error;
 use world::numbers::whole;
@@ -37,7 +38,8 @@ impl ProcessSweepArguments {
     /// Judges every seed, and prints the summary. Returns the exit status of the worst run.
     pub fn run(self) -> Result<u8, Error> {
         let (nodes, options) = self.prepare()?;
-        sweep(&nodes, Some(&self.program.command()), &options, self.seeds(), &self.limits)
+        let node = self.program.command();
+        sweep(&nodes, Some(&node), &options, self.seeds(), &self.limits, Terminal::detect())
     }
 
     fn seeds(&self) -> u64 {

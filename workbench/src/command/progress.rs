@@ -9,7 +9,7 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use runner::console::print;
+use runner::console::{Terminal, print};
 use workbench_make::build::simulation_of;
 use workbench_make::course::Course;
 use workbench_make::{Goal, Invocation, Variable};
@@ -129,7 +129,8 @@ impl ProgressArguments {
             for stage in own.iter().filter(|stage| stage.workload() == challenge.workload()) {
                 let stage = stage.name.as_str();
                 let simulate = self.programs.join(simulation_of(&stage_crate(stage).package));
-                let program = StageProgram { stage: stage.to_owned(), simulate };
+                let program =
+                    StageProgram::of(stage.to_owned(), Some(simulate), Terminal::default());
                 if !compiles.contains_key(stage) {
                     progress.set(format!("building {stage}"));
                     compiles.insert(stage, program.build().await?.status.success());

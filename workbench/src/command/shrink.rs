@@ -3,7 +3,7 @@
 use std::mem::replace;
 
 use clap::Args;
-use runner::console::{Console, print, print_stderr};
+use runner::console::{Console, Terminal, print, print_stderr};
 use tokio::time::Instant;
 use workbench_make::Goal;
 use world::checker::Verdict;
@@ -52,6 +52,7 @@ impl ProcessShrinkArguments {
     ///
     /// Returns an error if no failing run is found.
     pub fn run(self) -> Result<u8, Error> {
+        let console = Console::with_progress(Terminal::detect());
         let (options, program, jobs) = (self.options(), self.program, self.jobs.limit());
         check_for_processes(&options)?;
         options.check_sweep()?;
@@ -75,7 +76,7 @@ impl ProcessShrinkArguments {
         let confirmed: Confirmed<ProcessRun> = shrinking.finish(&mut interrupt)?;
 
         print(&confirmed.describe(start.elapsed().as_secs_f64()))?;
-        let status = store(confirmed.run, &program, &options);
+        let status = store(confirmed.run, &program, &options, &console);
         update_index(&options.store);
         print_hint(&options.store, &options.prune());
         status
@@ -134,7 +135,12 @@ fn nothing_fails(undecided: u64) -> Error {
 }
 
 /// Stores a run and prints its summary, as `workbench test` does. Returns its exit status.
-fn store(mut run: ProcessRun, program: &NodeProgram, typed: &Options) -> Result<u8, Error> {
+fn store(
+    mut run: ProcessRun,
+    program: &NodeProgram,
+    typed: &Options,
+    console: &Console,
+) -> Result<u8, Error> {
     let store = Store::create(&typed.store, typed.workload().name())?;
     let rerun =
         scenario_command(&store.path().join("scenario.toml"), typed, Some(&program.command()));
@@ -142,14 +148,14 @@ fn store(mut run: ProcessRun, program: &NodeProgram, typed: &Options) -> Result<
     run.options.reproduce_with.clone_from(&typed.reproduce_with);
     write_scenario(&run.options, run.seed, &store)?;
     run.options.reproduced_by = store.has("scenario.toml").then_some(rerun);
-    let (options, seed, console) = (run.options.clone(), run.seed, Console::stderr());
+    let (options, seed) = (run.options.clone(), run.seed);
     // We need the run's error after `run.store` has consumed the run, but errors can't be cloned. So swap the error for
     // a stand-in with the same text. `run.store` only uses the text.
     let error = run.outcome.as_mut().err();
     let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
-    print(&conclude_with(&run.store(&store)?, PlanSource::of(&options), &store, &console)?)?;
+    print(&conclude_with(&run.store(&store)?, PlanSource::of(&options), &store, console)?)?;
     let status = error.map_or(Verdict::Invalid.exit_status(), |error| {
-        print_what_is_left(&store, &error, &options, &console);
+        print_what_is_left(&store, &error, &options, console);
         no_verdict(&error, seed)
     });
     print_stderr(&format!("{RUN_AGAIN}{}", options.reproduce(seed)));

@@ -6,7 +6,7 @@ use clap::Args;
 use runner::cluster::Cluster;
 use runner::cluster::processes::{Folders, Processes};
 use runner::cluster::watchdog::Watchdog;
-use runner::console::Console;
+use runner::console::{Console, Terminal};
 use runner::run::ctrl_c::CtrlC;
 use world::error::Error;
 use world::numbers::whole;
@@ -39,10 +39,10 @@ impl TestArguments {
     /// Runs the cluster `--test-count` times. Returns the exit status of the worst run.
     pub fn run(self) -> Result<u8, Error> {
         check_for_processes(&self.options)?;
-        block_on(self.run_all())
+        block_on(self.run_all(Terminal::detect()))
     }
 
-    async fn run_all(self) -> Result<u8, Error> {
+    async fn run_all(self, terminal: Terminal) -> Result<u8, Error> {
         let TestArguments { test_count, program, options } = self;
         let mut options = options.for_processes();
         let mut ctrl_c = CtrlC::of_process()?;
@@ -51,7 +51,7 @@ impl TestArguments {
         let mut series = RunSeries::default();
         for seed in (0..test_count).map_while(|number| first.checked_add(number)) {
             options.seed = Some(seed);
-            let console = Arc::new(Console::stderr());
+            let console = Arc::new(Console::with_progress(terminal));
             let logs = options.log_stderr.then(|| console.clone());
             let start = |options: &Options, _seed, store: &Store| {
                 let run_in_own = options.has_node_faults();

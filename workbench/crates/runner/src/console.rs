@@ -8,6 +8,7 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 use std::{fmt, thread};
 
+use anstream::{AutoStream, ColorChoice};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use world::error::Error;
 use world::text::{escape_control, percent_encoded};
@@ -70,9 +71,37 @@ impl fmt::Display for Status {
     }
 }
 
+/// Which of a command's standard streams are connected to a terminal. The default is none.
+///
+/// A command detects this once, when it starts, and passes it down. Its text therefore depends only on arguments, and a
+/// test gets the same text wherever it runs.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct Terminal {
+    pub has_stdin: bool,
+    pub has_stdout: bool,
+    pub has_stderr: bool,
+    /// Whether stdout gets colours. Variables such as `NO_COLOR` and `CLICOLOR_FORCE` also decide this.
+    pub has_colour: bool,
+}
+
+impl Terminal {
+    /// Examines the streams of this process.
+    pub fn detect() -> Terminal {
+        Terminal {
+            has_stdin: io::stdin().is_terminal(),
+            has_stdout: io::stdout().is_terminal(),
+            has_stderr: io::stderr().is_terminal(),
+            has_colour: AutoStream::choice(&io::stdout()) != ColorChoice::Never,
+        }
+    }
+}
+
 /// Where a run shows its progress.
 #[derive(Debug, Default)]
 pub struct Console {
+    terminal: Terminal,
     live: Option<ProgressBar>,
     /// The time between progress updates, or `None` if progress isn't shown.
     interval: Option<Duration>,
@@ -87,11 +116,17 @@ impl Console {
 
     /// A console that shows progress on stderr, for a run in real time.
     pub fn stderr() -> Console {
-        if !std::io::stderr().is_terminal() {
-            return Console { interval: Some(Console::PLAIN), ..Console::default() };
+        Console::with_progress(Terminal::detect())
+    }
+
+    /// Like [`Console::stderr`], for a command that has already detected its terminal.
+    #[doc(hidden)]
+    pub fn with_progress(terminal: Terminal) -> Console {
+        if !terminal.has_stderr {
+            return Console { terminal, interval: Some(Console::PLAIN), ..Console::default() };
         }
         let live = Some(progress_bar(None, "{wide_msg}\n{prefix}"));
-        Console { live, interval: Some(Console::LIVE), quiet: false }
+        Console { terminal, live, interval: Some(Console::LIVE), quiet: false }
     }
 
     /// A console that prints lines but shows no progress. It suits simulated runs, which take only milliseconds.
@@ -99,9 +134,21 @@ impl Console {
         Console::default()
     }
 
+    /// Like [`Console::brief`], but the paths of reports are links if they appear on a terminal.
+    #[doc(hidden)]
+    pub fn without_progress(terminal: Terminal) -> Console {
+        Console { terminal, ..Console::default() }
+    }
+
     /// A console that prints nothing.
     pub fn quiet() -> Console {
         Console { quiet: true, ..Console::default() }
+    }
+
+    /// The terminal of the command that created this console.
+    #[doc(hidden)]
+    pub fn terminal(&self) -> Terminal {
+        self.terminal
     }
 
     /// How often to call [`Console::status`], if at all.

@@ -1,6 +1,5 @@
 //! The end of a run: writes its files, renders its report, and prints its summary.
 
-use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
 use anstyle::{AnsiColor, Style};
@@ -38,7 +37,7 @@ pub(crate) fn conclude_with(
     let explanation = console.patiently("explaining the results", || run.explain())?;
     run.write_results(&explanation, store)?;
     let report = draw_page(store, console, "run", || render(run, &explanation, store));
-    let report = report.map(|page| console::link(&page, io::stdout().is_terminal()));
+    let report = report.map(|page| console::link(&page, console.terminal().has_stdout));
     let (rows, style) = (run.extra_rows(), style(results.verdict));
     let (store, report) = (store.shown(), report.as_deref());
     Ok(render_summary_with(&run.info, results, &rows, &explanation, store, report, style))
@@ -90,7 +89,7 @@ pub fn print_what_is_left(store: &Store, error: &Error, options: &Options, conso
     let is_rendered = !is_interrupted || bytes <= MAX_QUICKLY_RENDERED_BYTES;
     let draw = || draw_page(store, console, "run", || render_report(store));
     let report = is_rendered.then(draw).flatten();
-    let report = report.map(|page| console::link(&page, io::stderr().is_terminal()));
+    let report = report.map(|page| console::link(&page, console.terminal().has_stderr));
     let mut text = render_places(store.shown(), report.as_deref());
     if !is_rendered {
         text += &format!("\nTo render its report: {}", options.draw_report(store.shown()));

@@ -10,7 +10,7 @@ use clap::{Args, Parser};
 use common::Handler;
 use runner::cluster::Cluster;
 use runner::cluster::tasks::{Program, Tasks};
-use runner::console::{Console, print_stderr};
+use runner::console::{Console, Terminal, print_stderr};
 use runner::run::ctrl_c::CtrlC;
 use runner::system::remove_created_files;
 use runner::virtual_time::in_virtual_time_with_seed;
@@ -70,10 +70,11 @@ pub fn simulate<H: Handler>() -> ExitCode {
 
 /// The non-generic part of [`simulate`]. This part is separate so that it isn't recompiled when a stage is edited.
 pub fn simulate_program(program: Program) -> ExitCode {
+    let terminal = Terminal::detect();
     match parse() {
-        Ok(SimulateCommand::Test(arguments)) => exit(test(program, arguments.options)),
-        Ok(SimulateCommand::Sweep(arguments)) => exit(arguments.run(&program)),
-        Ok(SimulateCommand::Shrink(arguments)) => exit(shrink(program, &arguments)),
+        Ok(SimulateCommand::Test(arguments)) => exit(test(program, arguments.options, terminal)),
+        Ok(SimulateCommand::Sweep(arguments)) => exit(arguments.run(&program, terminal)),
+        Ok(SimulateCommand::Shrink(arguments)) => exit(shrink(program, &arguments, terminal)),
         Ok(SimulateCommand::Outcomes(arguments)) => exit(arguments.run(&program)),
         Ok(SimulateCommand::Lab) => exit(lab::answer(&program)),
         Ok(SimulateCommand::Prune(arguments)) => print_and_exit(arguments.run()),
@@ -81,17 +82,17 @@ pub fn simulate_program(program: Program) -> ExitCode {
     }
 }
 
-fn shrink(program: Program, arguments: &ShrinkArguments) -> Result<u8, Error> {
+fn shrink(program: Program, arguments: &ShrinkArguments, terminal: Terminal) -> Result<u8, Error> {
     let smallest = arguments.run(&program)?;
     let lab = smallest.lab_command();
-    let status = test(program, smallest)?;
+    let status = test(program, smallest, terminal)?;
     if let Some(lab) = lab.filter(|_| status == Verdict::Invalid.exit_status()) {
         print_stderr(&format!("\nOpen it in the lab: {lab}"));
     }
     Ok(status)
 }
 
-fn test(program: Program, mut options: Options) -> Result<u8, Error> {
+fn test(program: Program, mut options: Options, terminal: Terminal) -> Result<u8, Error> {
     options.check()?;
     let seed = options.seed_or_random();
     options.seed = Some(seed);
@@ -108,7 +109,7 @@ fn test(program: Program, mut options: Options) -> Result<u8, Error> {
         });
         warnings(&same_program, &compared.and_then(|found| found).unwrap_or_default())
     });
-    let console = Arc::new(Console::brief());
+    let console = Arc::new(Console::without_progress(terminal));
     let logs = options.log_stderr.then(|| console.clone());
     let (prepared, own_options) = (PreparedRun::new(&options, console), options.clone());
     let nodes = prepared.nodes().clone();

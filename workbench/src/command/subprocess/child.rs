@@ -7,6 +7,7 @@ use std::path::Path;
 use std::pin::{Pin, pin};
 use std::process::{ExitStatus, Stdio};
 
+use runner::console::Terminal;
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
@@ -23,14 +24,10 @@ pub struct Finished {
 /// How many bytes to keep from the end of stderr. The limit is needed because a simulation may log every message.
 const MAX_STDERR: usize = 1_000_000;
 
-pub fn has_colour() -> bool {
-    anstream::AutoStream::choice(&io::stdout()) != anstream::ColorChoice::Never
-}
-
 /// Builds a `Command` for a program whose output we will print. Enables colours if our stdout supports them.
-pub fn in_colour(program: &Path) -> Command {
+pub fn in_colour(program: &Path, terminal: Terminal) -> Command {
     let mut command = Command::new(program);
-    if has_colour() {
+    if terminal.has_colour {
         command.env("CLICOLOR_FORCE", "1");
     }
     command

@@ -4,6 +4,7 @@ use std::io;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
+use runner::console::Terminal;
 use tokio::process::Command;
 use workbench_make::build::{Build, Profile, simulation_of};
 use workbench_make::own_stage::{has_opted_out, rule_test_command, touch_replaced_files};
@@ -27,6 +28,8 @@ pub struct StageProgram {
     pub stage: String,
     /// The executable of the stage's `simulate` example.
     pub simulate: PathBuf,
+    /// The terminal of the command that prints this program's output.
+    pub terminal: Terminal,
 }
 
 /// The result of a stage's rule tests, with what they or the compiler printed.
@@ -40,16 +43,16 @@ pub enum RuleTests {
 
 impl StageProgram {
     /// If no path is given, the executable is expected in cargo's default folder.
-    pub fn of(stage: String, simulate: Option<PathBuf>) -> StageProgram {
+    pub fn of(stage: String, simulate: Option<PathBuf>, terminal: Terminal) -> StageProgram {
         let usual = || Path::new(EXAMPLES).join(simulation_of(&stage_crate(&stage).package));
         let simulate = simulate.unwrap_or_else(usual);
-        StageProgram { stage, simulate }
+        StageProgram { stage, simulate, terminal }
     }
 
     /// Builds the program. Cargo uses colours if our stdout supports them.
     pub async fn build(&self) -> Result<Finished, Error> {
         Workspace::read(Path::new("")).iter().for_each(touch_replaced_files);
-        let colour = if child::has_colour() { "always" } else { "never" };
+        let colour = if self.terminal.has_colour { "always" } else { "never" };
         let build = Build::simulation(&stage_crate(&self.stage).package, Profile::Dev);
         child::run(&mut build.command(&["--quiet", "--color", colour]).into()).await
     }
@@ -110,7 +113,7 @@ impl StageProgram {
     }
 
     pub fn command(&self, name: &str, arguments: &[String]) -> Command {
-        let mut command = child::in_colour(&self.simulate);
+        let mut command = child::in_colour(&self.simulate, self.terminal);
         command.arg(name).args(arguments);
         command
     }

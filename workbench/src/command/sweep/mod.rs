@@ -3,14 +3,14 @@
 mod example;
 
 use std::fs;
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, Write};
 use std::ops::Range;
 use std::time::Duration;
 
 use clap::Args;
 use runner::cluster::program::NodeCommand;
 use runner::cluster::tasks::Program;
-use runner::console::{self, Console, print_stderr};
+use runner::console::{self, Console, Terminal, print_stderr};
 use tokio::time::Instant;
 use world::error::Error;
 use world::numbers::whole;
@@ -74,11 +74,11 @@ pub(super) struct SweepLimits {
 
 impl SweepArguments {
     /// Judges every seed, and prints the summary. Returns the exit status of the worst run.
-    pub fn run(&self, program: &Program) -> Result<u8, Error> {
+    pub fn run(&self, program: &Program, terminal: Terminal) -> Result<u8, Error> {
         let SweepArguments { seeds, limits, options, .. } = self;
         options.check()?;
         options.check_sweep()?;
-        sweep(&Nodes::Simulated(program.clone()), None, options, *seeds, limits)
+        sweep(&Nodes::Simulated(program.clone()), None, options, *seeds, limits, terminal)
     }
 }
 
@@ -92,6 +92,7 @@ pub(super) fn sweep(
     options: &Options,
     count: u64,
     limits: &SweepLimits,
+    terminal: Terminal,
 ) -> Result<u8, Error> {
     let seeds = options.seeds(count);
     let mut interrupt = Interrupt::of_process()?;
@@ -136,9 +137,9 @@ pub(super) fn sweep(
     if interrupt.is_requested() && judged > MAX_QUICKLY_RENDERED_RUNS {
         paths.add_whole("Report", format!("To render it: {}", options.draw_report(store.shown())));
     } else if let Some(page) =
-        draw_page(&store, &Console::stderr(), "sweep", || render_sweep(&store))
+        draw_page(&store, &Console::with_progress(terminal), "sweep", || render_sweep(&store))
     {
-        paths.add_whole("Report", console::link(&page, stdout.file().is_terminal()));
+        paths.add_whole("Report", console::link(&page, terminal.has_stdout));
     }
     stdout.print(&paths.to_string())?;
     update_index(&options.store);

@@ -1,10 +1,10 @@
 //! The command line of `workbench watch`, which names either a stage or a program.
 
-use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use runner::cluster::program::NodeCommand;
+use runner::console::Terminal;
 use workbench_make::Goal;
 use world::error::Error;
 use world::numbers::whole;
@@ -113,7 +113,8 @@ impl WatchArguments {
     /// Fails if a flag has no effect, the port is taken, or a program cannot be started. It is not an error if the
     /// stage does not compile, or if the program has not been built yet.
     pub fn run(self) -> Result<u8, Error> {
-        let (subject, curriculum) = self.subject()?;
+        let terminal = Terminal::detect();
+        let (subject, curriculum) = self.subject(terminal)?;
         let options = match Options::parse(curriculum.setup()?.flags.iter().map(String::as_str)) {
             Ok(options) => options,
             Err(error) => return Ok(usage_status(&error)),
@@ -126,7 +127,7 @@ impl WatchArguments {
             WatchSubject::Stage(program) => Some(Lab::new(program.clone(), opened)),
             WatchSubject::Program(_) => None,
         };
-        if self.lab && io::stdin().is_terminal() && browser::has_display() {
+        if self.lab && terminal.has_stdin && browser::has_display() {
             // Ignore a failure to open the browser, because the page's address is printed anyway.
             browser::open(format!("http://{}", server.address()));
         }
@@ -138,18 +139,22 @@ impl WatchArguments {
             first,
             lab,
             begins_in_lab: self.lab,
+            terminal,
         };
         block_on(watch.run(&options, curriculum, server))
     }
 
-    pub(in crate::command) fn subject(&self) -> Result<(WatchSubject, Curriculum), Error> {
+    pub(in crate::command) fn subject(
+        &self,
+        terminal: Terminal,
+    ) -> Result<(WatchSubject, Curriculum), Error> {
         match &self.bin {
-            Some(program) => self.of_program(program),
-            None => self.of_stage(),
+            Some(program) => self.of_program(program, terminal),
+            None => self.of_stage(terminal),
         }
     }
 
-    fn of_stage(&self) -> Result<(WatchSubject, Curriculum), Error> {
+    fn of_stage(&self, terminal: Terminal) -> Result<(WatchSubject, Curriculum), Error> {
         let [stage] = &self.words[..] else {
             return Err(Error::Asked(
                 "name a program, as in `workbench watch --bin ./node --challenge echo`, or one Rust stage, as in \
@@ -183,11 +188,15 @@ impl WatchArguments {
         let challenge = self.challenge.clone().or_else(|| (!has_flags).then(|| stage.clone()));
         let curriculum =
             Curriculum { stage: Some(stage.clone()), challenge, flags, draws: self.draw };
-        let program = StageProgram::of(stage.clone(), self.simulate.clone());
+        let program = StageProgram::of(stage.clone(), self.simulate.clone(), terminal);
         Ok((WatchSubject::Stage(program), curriculum))
     }
 
-    fn of_program(&self, program: &Path) -> Result<(WatchSubject, Curriculum), Error> {
+    fn of_program(
+        &self,
+        program: &Path,
+        terminal: Terminal,
+    ) -> Result<(WatchSubject, Curriculum), Error> {
         if self.lab {
             return Err(Error::Asked(
                 "the lab simulates a Rust stage, so it can't run the program of --bin: remove --lab".into(),
@@ -208,7 +217,7 @@ impl WatchArguments {
         }
         let arguments = [&self.words[..], &self.watch.arguments, &self.rest].concat();
         let node = NodeCommand { file: program.to_owned(), arguments };
-        let program = WatchedProgram::new(node, self.watch.paths.clone())?;
+        let program = WatchedProgram::new(node, self.watch.paths.clone(), terminal)?;
         let challenge = self.challenge.clone();
         let curriculum = Curriculum { stage: None, challenge, flags, draws };
         Ok((WatchSubject::Program(program), curriculum))

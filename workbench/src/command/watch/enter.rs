@@ -1,6 +1,6 @@
 //! Listens for the Enter key in the terminal.
 
-use std::io::{self, IsTerminal, Stdin};
+use std::io::{self, Stdin};
 use std::thread;
 use std::time::Duration;
 
@@ -12,14 +12,11 @@ use world::error::Error;
 /// How often to check whether this process has returned from the background to the foreground.
 const FOREGROUND_POLL: Duration = Duration::from_secs(1);
 
-/// Calls `pressed` whenever somebody presses Enter, if stdin is a terminal.
+/// Calls `pressed` whenever somebody presses Enter. Stdin must be a terminal.
 ///
 /// Fails if a thread cannot be started.
 pub fn on_enter(pressed: impl Fn() + Send + 'static) -> Result<(), Error> {
     let stdin = io::stdin();
-    if !stdin.is_terminal() {
-        return Ok(());
-    }
     let read = move || {
         while wait_for_line(&stdin) {
             pressed();

@@ -9,6 +9,7 @@ use std::{env, process};
 
 use chrono::Local;
 use runner::cluster::program::NodeCommand;
+use runner::console::Terminal;
 use tokio::process::Command;
 use world::compact::CollectCompact;
 use world::error::Error;
@@ -26,11 +27,16 @@ pub struct WatchedProgram {
     watched: Vec<PathBuf>,
     workbench: PathBuf,
     folder: PathBuf,
+    terminal: Terminal,
 }
 
 impl WatchedProgram {
     /// Fails if the program is a folder, a `watched` path doesn't exist, or the temporary folder cannot be created.
-    pub fn new(mut node: NodeCommand, watched: Vec<PathBuf>) -> Result<WatchedProgram, Error> {
+    pub fn new(
+        mut node: NodeCommand,
+        watched: Vec<PathBuf>,
+        terminal: Terminal,
+    ) -> Result<WatchedProgram, Error> {
         if node.file.is_dir() {
             let folder = quoted(node.file.display());
             return Err(Error::Asked(format!(
@@ -52,7 +58,7 @@ impl WatchedProgram {
         let name = format!("workbench-watch-{}-{}", process::id(), Local::now().format("%f"));
         let folder = env::temp_dir().join(name);
         DirBuilder::new().mode(0o700).create(&folder).map_err(Error::path("create", &folder))?;
-        Ok(WatchedProgram { node, watched, workbench, folder })
+        Ok(WatchedProgram { node, watched, workbench, folder, terminal })
     }
 
     /// The program's short name, as shown on the web page and in the terminal: `java -jar node.jar`.
@@ -124,7 +130,7 @@ impl WatchedProgram {
 
     /// Builds the command `workbench NAME FLAGS --bin PROGRAM`.
     pub fn command(&self, name: &str, flags: &[String]) -> Command {
-        let mut command = child::in_colour(&self.workbench);
+        let mut command = child::in_colour(&self.workbench, self.terminal);
         // The child prints `workbench` commands for the user to copy. Make it spell `workbench` as the user typed it.
         command.arg0(env::args_os().next().unwrap_or("workbench".into()));
         command.env("TMPDIR", self.temporary());

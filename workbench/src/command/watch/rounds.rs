@@ -2,14 +2,13 @@
 //! the terminal and on a web page.
 
 use std::cell::Cell;
-use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use chrono::Local;
-use runner::console::print_stderr;
+use runner::console::{Terminal, print_stderr};
 use runner::run::ctrl_c::CtrlC;
 use tokio::time::sleep;
 use world::error::Error;
@@ -46,6 +45,7 @@ pub struct Watch {
     /// The lab, an interactive view of a simulation. `None` for an external program, because only a stage has a lab.
     pub lab: Option<Arc<Lab>>,
     pub begins_in_lab: bool,
+    pub terminal: Terminal,
 }
 
 impl Watch {
@@ -72,8 +72,10 @@ impl Watch {
             None => (server, false),
         };
         let (page, mut next_requests) = WatchPage::serve(server, has_lab, self.begins_in_lab)?;
-        let enter_page = page.clone();
-        on_enter(move || enter_page.request_next())?;
+        if self.terminal.has_stdin {
+            let page = page.clone();
+            on_enter(move || page.request_next())?;
+        }
         let (mut changes, when) = self.subject.watch();
         let last = self.first.saturating_add(self.seeds(&curriculum.setup()?) - 1);
         print_stderr(&format!(
@@ -137,6 +139,7 @@ impl Watch {
             page.end();
             if printed.as_ref() != Some(&outcome.text) {
                 print_outcome(&outcome)?;
+                self.offer_next_challenge(&outcome);
             }
             if !outcome.may_be_transient {
                 return Ok(());
@@ -144,6 +147,14 @@ impl Watch {
             sleep(backoff).await;
             (backoff, printed) = (MAX_BACKOFF.min(2 * backoff), Some(outcome.text));
         }
+    }
+
+    fn offer_next_challenge(&self, outcome: &RoundOutcome) {
+        let Some(next) = &outcome.next else { return };
+        let enter = if self.terminal.has_stdin { "Enter, or " } else { "" };
+        print_stderr(&format!(
+            "To continue to {next} with this server, press {enter}the button on the page."
+        ));
     }
 
     async fn round(
@@ -217,16 +228,10 @@ impl Observer for Observers<'_> {
     }
 }
 
-fn print_outcome(RoundOutcome { headline, text, next, .. }: &RoundOutcome) -> Result<(), Error> {
+fn print_outcome(RoundOutcome { headline, text, .. }: &RoundOutcome) -> Result<(), Error> {
     print_headline(headline)?;
     if !text.is_empty() {
         print(&format!("\n{text}\n"))?;
-    }
-    if let Some(next) = next {
-        let enter = if io::stdin().is_terminal() { "Enter, or " } else { "" };
-        print_stderr(&format!(
-            "To continue to {next} with this server, press {enter}the button on the page."
-        ));
     }
     Ok(())
 }
