@@ -23,8 +23,8 @@ build: no_variables
 	$(CARGO) build
 
 test:
-	@$(check_variables)
-	@$(run_tests) quick $(call quote,$(tested_stage))
+	@$(reject_stray_word)$(check_variables)
+	@$(run_tests) quick $(call quote,$(tested_stage)) $(make_call) $(if $(tested_stage),$(FLAGS))
 
 test-changed test-all test-rest: no_variables
 	@$(run_tests) $(@:test-%=%)
@@ -82,6 +82,7 @@ soak:
 	$(CARGO) test --package book-runs --tests -- --ignored --nocapture --test-threads 1
 	$(CARGO) run --package book-runs --example omitted_rules
 	$(CARGO) test --manifest-path book/library/Cargo.toml
+	python3 workbench/scripts/follow_book.py
 	@$(MAKE) --no-print-directory sweep MODULE=$$($(make_program) --last-stage) WORKLOAD= SCENARIO= SEED= DRAW=no \
 		SEEDS=$(or $(SEEDS),100000) FLAGS="--loss 0.2 --duplicate 0.2 --latency 50 --latency-dist exponential"
 
@@ -122,7 +123,8 @@ typed_names := $(filter-out $(foreign_names_),\
 tested_stage = $(strip $(if $(filter STAGE,$(typed_names)),$(STAGE),$(MODULE)))
 
 # The program rejects variables that have no effect, and then executes the goal.
-forward = exec $(make_program) $@ $(foreach name,MAKECMDGOALS typed_names PWD,$(call quote,$(value $(name))))
+forward = exec $(make_program) $@ $(make_call)
+make_call = $(foreach name,MAKECMDGOALS typed_names PWD,$(call quote,$(value $(name))))
 # If a goal's recipe is in this file, the program stops after checking the variables.
 check_variables = $(forward)
 

@@ -27,7 +27,7 @@ make compare MODULE=broadcast-3c      compare those two stages over 200 runs
 make new MODULE=mine FROM=echo        create your own stage as a copy of echo
 make new MODULE=mine CHALLENGE=echo   create it from scratch, for that challenge
 make remove MODULE=mine               remove your stage
-make test                             run the quick tests (MODULE=mine: yours)
+make test                             run the quick tests, and check your stages
 make book                             build the book
 make help                             list all other commands and variables
 
@@ -72,8 +72,10 @@ For watch, lab and book-serve:
 
 More commands:
 make lab PUZZLE=figure-8              open one of the puzzles
-make progress                         list the challenges that your own stages
-                                      meet (SEEDS=100; 1000 with churn)
+make test MODULE=mine                 check that one stage meets its challenge
+                                      (CHALLENGE=, SEED=, SEEDS=, FLAGS=)
+make progress                         show how far your stages are in the course
+                                      (SEEDS=100; 1000 with churn)
 make new MODULE=mine FROM=batches     start from the solution to an exercise
 make diff MODULE=… FROM=…             diff any two stages or solutions
 make compare MODULE=… FROM=…          compare any two stages (SEEDS=200)
@@ -99,6 +101,7 @@ make bench-sweeps                     compare sweep speed with madsim, turmoil
 make fuzz                             fuzz the parsers of messages and of EDN
                                       (FUZZ_SECONDS=60, FUZZ_TARGETS=)
 make soak                             run the slow tests, and vary their seeds;
+                                      follow the whole course;
                                       sweep with loss, duplicates and latency
                                       (SEEDS=100000)
 make dist                             package the workbench for use without Rust

@@ -1,6 +1,6 @@
 # Runs the tests for the Makefile, from the repository's root. If a test fails, the remaining tests still run.
 #
-#     sh workbench/scripts/test.sh quick [STAGE] | changed [COMMIT] | all | rest | browser | first-pages | without-interception
+#     sh workbench/scripts/test.sh quick [STAGE CALL...] | changed [COMMIT] | all | rest | browser | first-pages | without-interception
 #
 # Lists of packages and flags are split into words on purpose. So is CARGO, as in CARGO="cargo +nightly".
 # shellcheck disable=SC2046,SC2086
@@ -37,15 +37,45 @@ tree() {
         }'
 }
 
-# test_stage STAGE: the test harness must not capture the output, or the simulation would not see what the nodes print.
-test_stage() {
-    package=$(make_program --package "$1")
-    export RUST_TEST_NOCAPTURE=1
-    cargo_test "$package" --lib --test '*'
-    unset RUST_TEST_NOCAPTURE
+# Whether a stage may have tests other than its rule tests, which its assessment runs.
+has_own_tests() {
+    grep -rqsE '#\[[^]]*test|\[\[test' "$1/src" "$1/Cargo.toml" ||
+        [ -n "$(find "$1/tests" -name '*.rs' ! -path "$1/tests/rules.rs" 2>/dev/null)" ] ||
+        [ "$(grep -s '#\[[^]]*test' "$1/tests/rules.rs" | wc -l)" -gt 1 ]
 }
 
-summarise() { summary="$summary  $result  $1\n"; }
+# test_stage STAGE CALL...: runs a stage's tests, and then assesses it. CALL says how make was called.
+test_stage() {
+    package=$(make_program --package "$1")
+    folder=$(make_program --folder "$1")
+    # Building the simulation first shows a compiler error only once.
+    make_program --build-simulation "$package" || { fail $? "$folder does not compile" && return; }
+    if has_own_tests "$folder"; then
+        # The test harness must not capture the output, or the simulation would not see what the nodes print.
+        export RUST_TEST_NOCAPTURE=1
+        cargo_test "$package" --tests -- --exact --skip no_rule_is_broken
+        unset RUST_TEST_NOCAPTURE
+        summarise "the tests of $folder"
+    fi
+    if contains "$failing_stages" "$folder"; then
+        result=skipped
+        summarise "the challenge of $folder, which the book makes it fail"
+    elif make_program --assess "$@"; then
+        result=passed
+        summarise "the challenge of $folder"
+    else
+        fail $? "the challenge of $folder"
+    fi
+}
+
+# fail STATUS WHAT
+fail() {
+    status=$1 result=FAILED
+    summarise "$2"
+}
+
+summarise() { summary="$summary$(printf '  %-7s  %s' "$result" "$1")\n"; }
+print_summary() { printf '\nSummary:\n%b' "$summary"; }
 
 test_quickly() {
     # This reuses the libraries that `make run` has built.
@@ -56,10 +86,9 @@ test_quickly() {
     summarise "the top-level stages and the known-bad nodes"
     # One at a time, so that a stage that doesn't compile yet doesn't stop the others.
     for stage in $own_stages; do
-        test_stage "$stage"
-        summarise "your stage $stage"
+        test_stage "$stage" test '' .
     done
-    printf '\nSummary:\n%b' "$summary"
+    print_summary
     echo "\`make test-all\` also tests the later stages, the workbench and the book."
 }
 
@@ -180,6 +209,7 @@ test_in_browser() {
 tutorial_stages=$(make_program --stage-packages)
 top_level_stages=$(printf '%s\n' $tutorial_stages | grep -v '^stage-' || true)
 own_stages=$(make_program --own-stages)
+failing_stages=$(make_program --failing-stages)
 case $1 in changed | all | rest | without-interception)
     own_packages=$(for stage in $own_stages; do make_program --package "$stage" && echo; done)
     members=$(tree --depth 0)
@@ -189,7 +219,11 @@ esac
 
 case $1:${2:-} in
 quick:) test_quickly ;;
-quick:*) test_stage "$2" ;;
+quick:*)
+    shift
+    test_stage "$@"
+    print_summary
+    ;;
 changed:*) test_changes "${2:-}" ;;
 all:)
     test_packages "$all_packages"

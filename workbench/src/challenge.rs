@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use workbench_make::course::Course;
+use workbench_make::own_stage::{self, OutdatedChecker};
 use workbench_make::workspace::{self, FlagsFor};
 pub use workbench_make::workspace::{Challenge, challenges_file};
 use workbench_make::{Goal, Invocation, MakeError, Variable, Workspace};
@@ -41,7 +42,26 @@ impl Catalogue {
     }
 
     pub(crate) fn course(&self) -> Result<Course<'_>, Error> {
-        Course::read(&self.0).map_err(from_make)
+        read_course(&self.0)
+    }
+
+    /// The challenge that `name` extends with `$(…)`, directly or not. That is `name` itself if it spells out its flags.
+    pub(crate) fn original_of<'a>(&'a self, name: &'a str) -> &'a str {
+        self.0.lineage(name).pop().unwrap_or(name)
+    }
+
+    pub(crate) fn outdated_checker(&self, stage: &str, challenge: &str) -> Option<OutdatedChecker> {
+        own_stage::outdated_checker(&self.0, stage, challenge)
+    }
+
+    /// Gives a user's stage its next challenge: see [`own_stage::move_on`].
+    pub(crate) fn move_on(
+        &self,
+        stage: &str,
+        challenge: &str,
+        just_passed: Option<&str>,
+    ) -> Result<Option<String>, Error> {
+        own_stage::move_on(&self.0, stage, challenge, just_passed).map_err(from_make)
     }
 
     /// A challenge's flags. If there is no such challenge, fails with an error that suggests other names.
@@ -137,9 +157,13 @@ pub fn set_challenge(root: &Path, stage: &str, challenge: &str) -> Result<bool, 
     workspace::set_challenge(root, stage, challenge).map_err(from_make)
 }
 
-/// Gives a user's stage the rule tests of a challenge, unless the stage has opted out.
-pub(crate) fn add_rule_tests(root: &Path, stage: &str, challenge: &str) -> Result<(), Error> {
-    workbench_make::own_stage::add_rule_tests(root, stage, challenge).map_err(from_make)
+/// Reads the workspace in the current folder.
+pub(crate) fn read_workspace() -> Result<Workspace, Error> {
+    Workspace::read(Path::new("")).map_err(from_make)
+}
+
+pub(crate) fn read_course(workspace: &Workspace) -> Result<Course<'_>, Error> {
+    Course::read(workspace).map_err(from_make)
 }
 
 /// Reads the challenges of the workspace in `root`: see [`Workspace::read`] and [`Workspace::challenges`].

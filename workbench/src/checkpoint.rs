@@ -1,10 +1,12 @@
 //! A *checkpoint* is a scenario that a partly written server can pass, on the way to a challenge.
 //!
-//! A challenge's checkpoints are the files in `workbench/checkpoints/CHALLENGE`, in the order of their names.
+//! A challenge's checkpoints are the files in `workbench/checkpoints/CHALLENGE`, in the order of their names. Outside a
+//! clone of the repository, the workbench uses its built-in copies.
 
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::{env, fs, process};
 
+use common::Mutex;
 use world::encoding::BYTE_ORDER_MARK;
 use world::error::Error;
 
@@ -13,6 +15,9 @@ use crate::challenge::challenges_file;
 /// A checkpoint is reached if the seeds from 1 to this number are valid. One seed isn't enough, because a scenario
 /// can't choose which node wins an election.
 pub const SEEDS: u64 = 10;
+
+/// The challenge, the file name and the text of each built-in checkpoint.
+const BUILT_IN: &[(&str, &str, &str)] = include!(concat!(env!("OUT_DIR"), "/checkpoints.rs"));
 
 /// One step towards a challenge.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,6 +29,8 @@ pub struct Checkpoint {
     pub name: String,
     /// The comment at the top of the file, which says what happens and what is required.
     pub description: String,
+    /// Whether the file is a copy of a built-in checkpoint, and not part of a clone.
+    pub(crate) is_built_in: bool,
 }
 
 impl Checkpoint {
@@ -44,14 +51,65 @@ impl Checkpoint {
         paths.into_iter().map(Checkpoint::read).collect()
     }
 
+    /// Whether [`Checkpoint::find`] would find any checkpoint. This writes no file.
+    pub(crate) fn exists_for(challenge: &str) -> Result<bool, Error> {
+        if is_in_clone() {
+            return Ok(!Checkpoint::of_challenge(Path::new(""), challenge)?.is_empty());
+        }
+        Ok(BUILT_IN.iter().any(|(name, ..)| *name == challenge))
+    }
+
+    /// The checkpoints of a challenge: those of the clone in the current folder, or else the built-in ones.
+    pub(crate) fn find(challenge: &str) -> Result<Vec<Checkpoint>, Error> {
+        if is_in_clone() {
+            return Checkpoint::of_challenge(Path::new(""), challenge);
+        }
+        let mut checkpoints = vec![];
+        for (_, file, text) in BUILT_IN.iter().filter(|(name, ..)| *name == challenge) {
+            let path = target_folder().join("checkpoints").join(challenge).join(file);
+            write_unless_present(&path, text)?;
+            checkpoints.push(Checkpoint { is_built_in: true, ..Checkpoint::parse(path, text) });
+        }
+        Ok(checkpoints)
+    }
+
     fn read(path: PathBuf) -> Result<Checkpoint, Error> {
         let text = fs::read_to_string(&path).map_err(Error::path("read", &path))?;
+        Ok(Checkpoint::parse(path, &text))
+    }
+
+    fn parse(path: PathBuf, text: &str) -> Checkpoint {
         let text = text.trim_start_matches(BYTE_ORDER_MARK).trim_start();
         let comment: Vec<&str> = text.lines().map_while(|line| line.strip_prefix("# ")).collect();
         let words = path.file_stem().unwrap_or_default().to_string_lossy().replace('-', " ");
         let name = words.trim_start_matches(char::is_numeric).trim().to_owned();
-        Ok(Checkpoint { path, name, description: comment.join(" ") })
+        Checkpoint { path, name, description: comment.join(" "), is_built_in: false }
     }
+}
+
+fn is_in_clone() -> bool {
+    challenges_file(Path::new("")).exists()
+}
+
+/// Cargo's target folder. Built-in checkpoints are written there, so that a printed command can name their files.
+fn target_folder() -> PathBuf {
+    let program = env::current_exe().unwrap_or_default();
+    let target = program.ancestors().find(|folder| folder.join("CACHEDIR.TAG").is_file());
+    target.unwrap_or(Path::new("target")).to_owned()
+}
+
+/// Tests run in parallel, so none may rewrite a file that another is reading.
+fn write_unless_present(path: &Path, text: &str) -> Result<(), Error> {
+    static WRITING: Mutex<()> = Mutex::new(());
+    let _lock = WRITING.lock();
+    if fs::read_to_string(path).is_ok_and(|present| present == text) {
+        return Ok(());
+    }
+    let draft = path.with_extension(process::id().to_string());
+    fs::create_dir_all(path.parent().unwrap_or(Path::new("")))
+        .and_then(|()| fs::write(&draft, text))
+        .and_then(|()| fs::rename(&draft, path))
+        .map_err(Error::path("write", path))
 }
 
 #[cfg(test)]

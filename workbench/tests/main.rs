@@ -1,6 +1,7 @@
 //! The workbench's tests, in one executable to save linking. Tests of real processes are separate.
 
 mod any_bytes;
+mod assessment;
 mod capacity;
 mod checks;
 mod churn;

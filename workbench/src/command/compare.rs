@@ -129,7 +129,7 @@ impl CompareArguments {
         let simulation =
             StageProgram::of(name.clone(), Some(program.to_owned()), Terminal::default());
         let mut judged = 0;
-        let ended = simulation.sweep(&self.flags, count, |outcome| {
+        let ended = simulation.outcomes(&self.flags, count, |outcome| {
             each(outcome);
             judged += 1;
             ControlFlow::Continue(())

@@ -35,7 +35,7 @@ fn rate(words: Vec<String>) -> &'static str {
         Command::Shrink(shrink) => shrink.options(),
         Command::Watch(watch) => {
             let (subject, curriculum) = watch.subject(Terminal::default()).unwrap();
-            let flags = curriculum.setup().unwrap().flags;
+            let flags = curriculum.setup().unwrap().requirements.flags;
             let options = Options::parse(flags.iter().map(String::as_str)).unwrap();
             // `watch` starts both single runs, which get only `flags`, and sweeps. Both must treat the rate alike.
             let sweep = subject.command("outcomes", &flags);

@@ -1,4 +1,4 @@
-//! The hidden `outcomes` command. The commands `compare`, `watch` and `progress` run it and read its output.
+//! The hidden `outcomes` command. `compare` and every assessment run it and read its output.
 
 use std::io::{self, Write};
 use std::time::Duration;

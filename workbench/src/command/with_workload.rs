@@ -23,6 +23,6 @@ fn simulate_or_run(program: Program) -> ExitCode {
     let words: Vec<String> =
         std::env::args_os().skip(1).map(|word| word.display().to_string()).collect();
     let command = words.first().map_or("", String::as_str);
-    let is_simulated = ["test", "sweep", "shrink", "outcomes", "lab"].contains(&command);
+    let is_simulated = ["test", "sweep", "shrink", "outcomes", "assess", "lab"].contains(&command);
     if is_simulated && !has(&words, "--bin") { simulate_program(program) } else { workbench() }
 }

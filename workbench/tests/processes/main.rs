@@ -6,6 +6,7 @@
 //!
 //! This program is both the tests and, if `RUN_AS_NODE` is set, a node.
 
+mod assessment;
 mod bad_nodes;
 mod challenges;
 mod claims;
@@ -95,6 +96,7 @@ fn main() -> ExitCode {
         unsimulated::tests(),
         delays::tests(),
         watch::tests(),
+        assessment::tests(),
         outages::tests(),
         restarts::tests(),
         lab::tests(),

@@ -1,4 +1,4 @@
-//! `workbench watch` and `progress` as make starts them. Tests save real files, and check the page and the terminal.
+//! `workbench watch` as make starts it. Tests save real files, and check the page and the terminal.
 //!
 //! Cargo is faked by a script. The stage's "source" only names a simulation of this program.
 
@@ -24,8 +24,7 @@ crate::tests![
     enter_continues_to_the_next_challenge,
     the_first_missed_checkpoint_is_explained_and_fails_the_challenge,
     a_challenge_is_met_only_if_no_rule_test_fails,
-    progress_counts_checkpoints_and_rule_tests,
-    deleting_the_rule_tests_also_turns_off_the_checkpoints,
+    a_failing_sweep_also_shows_a_broken_rule,
     valid_runs_that_may_mislead_say_so,
     a_storm_is_reported_at_once,
     a_server_may_print,
@@ -33,7 +32,6 @@ crate::tests![
     a_run_without_a_verdict_says_why,
     flags_without_effect_on_watch_are_rejected,
     a_port_in_use_is_reported,
-    progress_says_which_challenges_a_stage_meets,
 ];
 
 /// A fake cargo. The source `broken` fails to compile, and the source `slow` makes the build hang. Rule tests
@@ -69,13 +67,13 @@ const MANIFEST: &str =
     "[package]\nname = \"my-stage\"\n\n[package.metadata.stage]\nflags = \"$(small)\"\n";
 
 /// `workbench watch` with `flags`, on a stage whose lib.rs contains `source`.
-fn launcher(source: &str, flags: &str) -> Launcher {
+pub fn launcher(source: &str, flags: &str) -> Launcher {
     let watch = "watch my-stage --simulate ./simulate-my-stage --port 0 --seeds 10";
     in_workspace(source, &format!("{watch} {flags}"))
 }
 
 /// `workbench` with `arguments`, in a workspace with one stage whose lib.rs contains `source`.
-fn in_workspace(source: &str, arguments: &str) -> Launcher {
+pub fn in_workspace(source: &str, arguments: &str) -> Launcher {
     Launcher::of("good").without_program().with(|command, folder| {
         let this = this_program();
         let simulate = format!(
@@ -191,6 +189,14 @@ impl Watch {
         })
     }
 
+    pub fn wait_for_end_of_round(&self) {
+        wait_until("the end of the round", || {
+            let state = self.state();
+            let is_over = state["doing"].is_null() && state["is_stale"] == false;
+            (is_over && state["kind"].is_string()).then_some(())
+        });
+    }
+
     /// The process IDs that a script has written to the file `name`.
     pub fn pids(&self, name: &str) -> Vec<i32> {
         let text = fs::read_to_string(self.folder.join(name)).unwrap_or_default();
@@ -271,7 +277,7 @@ fn every_save_is_built_and_swept_and_shown() {
 }
 
 fn a_stage_that_meets_its_challenge_can_continue_to_the_next() {
-    let watch = Watch::start_with("forwards", "--challenge my-stage");
+    let watch = Watch::start_with("forwards", "--challenge my-stage --draw");
     let state = watch.wait_for("valid");
     assert_eq!(state["title"], "my-stage under small");
     assert_eq!(state["next"], "large");
@@ -282,6 +288,7 @@ fn a_stage_that_meets_its_challenge_can_continue_to_the_next() {
     let manifest = fs::read_to_string(watch.folder.join("my-stage/Cargo.toml")).expect("a file");
     assert_eq!(manifest, MANIFEST.replace("small", "large"), "all commands judge it by that");
     let finished = watch.end();
+    assert!(finished.stderr.contains("Edited my-stage/Cargo.toml"), "{}", finished.stderr);
     for words in [
         "  my-stage meets small with 10 seeds. Next: large. Built",
         " meets large with 10 seeds. Built",
@@ -291,7 +298,7 @@ fn a_stage_that_meets_its_challenge_can_continue_to_the_next() {
 }
 
 fn the_first_missed_checkpoint_is_explained_and_fails_the_challenge() {
-    let launcher = launcher("silent", "--challenge my-stage").with(|command, folder| {
+    let launcher = launcher("silent", "--challenge my-stage --draw").with(|command, folder| {
         let folder = folder.join("workbench/checkpoints/small");
         fs::create_dir_all(&folder).expect("a folder");
         let cut = r#"{ at = 0, partition = "n0 | n1" },"#;
@@ -332,16 +339,17 @@ fn the_first_missed_checkpoint_is_explained_and_fails_the_challenge() {
     }
 }
 
-fn write_rule_tests(folder: &Path, script: &str) {
+pub fn write_rule_tests(folder: &Path, script: &str) {
     fs::create_dir_all(folder.join("my-stage/tests")).expect("a folder");
     fs::write(folder.join("my-stage/tests/rules.rs"), script).expect("a file");
 }
 
 fn a_challenge_is_met_only_if_no_rule_test_fails() {
-    let watch = Watch::of(launcher("forwards", "--challenge my-stage").with(|command, folder| {
-        write_rule_tests(folder, "echo Broken: a rule of $WORKBENCH_RULES_OF; exit 101");
-        command
-    }));
+    let watch =
+        Watch::of(launcher("forwards", "--challenge my-stage --draw").with(|command, folder| {
+            write_rule_tests(folder, "echo Broken: a rule of $WORKBENCH_RULES_OF; exit 101");
+            command
+        }));
     let state = watch.wait_for("invalid");
     assert_eq!(state["headline"], "All runs are valid, but a rule test fails.");
     assert_eq!(state["next"], Json::Null);
@@ -358,37 +366,17 @@ fn a_challenge_is_met_only_if_no_rule_test_fails() {
     assert!(after.contains("\nNot tested: a rule\n"), "{stdout}");
 }
 
-/// The output of `progress` for a stage with failing rule tests and a missed checkpoint, after a `change` to its folder.
-fn progress_after(change: fn(&Path)) -> String {
-    let launcher =
-        in_workspace("forwards", "progress --programs . --seeds 2").with(|command, folder| {
-            write_rule_tests(folder, "exit 101");
-            change(&folder.join("my-stage"));
-            let folder = folder.join("workbench/checkpoints/large");
-            let scenario = "workload = 'broadcast'\nnode-count = 2\nsteps = [\
-                        { at = 0, partition = 'n0 | n1' }, \
-                        { at = 0, node = 'n0', op = 'broadcast', value = 0 }]";
-            fs::create_dir_all(&folder).expect("a folder");
-            fs::write(folder.join("1-a-cut.toml"), scenario).expect("a file");
+fn a_failing_sweep_also_shows_a_broken_rule() {
+    let watch =
+        Watch::of(launcher("silent", "--challenge my-stage --draw").with(|command, folder| {
+            write_rule_tests(folder, "echo Broken: a rule; exit 101");
             command
-        });
-    launcher.run().stdout
-}
-
-fn deleting_the_rule_tests_also_turns_off_the_checkpoints() {
-    let stdout = progress_after(|stage| {
-        fs::remove_file(stage.join("tests/rules.rs")).expect("a file");
-        let manifest = fs::read_to_string(stage.join("Cargo.toml")).expect("a manifest");
-        fs::write(stage.join("Cargo.toml"), manifest + "\n[dev-dependencies.book-rules]\n")
-            .expect("a file");
-    });
-    assert!(stdout.contains("large   my-stage meets it\n"), "{stdout}");
-}
-
-fn progress_counts_checkpoints_and_rule_tests() {
-    let stdout = progress_after(|_| {});
-    assert!(stdout.contains("small   my-stage fails its rule tests\n"), "{stdout}");
-    assert!(stdout.contains("large   my-stage misses a checkpoint: a cut\n"), "{stdout}");
+        }));
+    let state = watch.wait_for("invalid");
+    assert!(state["headline"].as_str().expect("a headline").contains("A rule test fails too"));
+    let stdout = watch.end().stdout;
+    let (_, after_run) = stdout.split_once("Why value 0 was lost").expect("a run");
+    assert!(after_run.contains("\nBroken: a rule\n"), "{stdout}");
 }
 
 fn enter_continues_to_the_next_challenge() {
@@ -396,7 +384,7 @@ fn enter_continues_to_the_next_challenge() {
     grantpt(&keyboard).and_then(|()| unlockpt(&keyboard)).expect("a terminal of ours");
     let path = ptsname(&keyboard, vec![]).expect("its path").into_string().expect("a path");
     let terminal = File::open(path).expect("its other end");
-    let launcher = launcher("forwards", "--challenge my-stage");
+    let launcher = launcher("forwards", "--challenge my-stage --draw");
     let mut watch = Watch::of(launcher.with(|command, _| command.stdin(terminal)));
     watch.running.wait_for("To continue to large with this server, press Enter, or the button");
     File::from(keyboard).write_all(b"\n").expect("a key");
@@ -502,21 +490,4 @@ fn a_port_in_use_is_reported() {
     let launcher = in_workspace("forwards", &format!("{watch} {} {FLAGS}", address.port()));
     let words = [&*format!("cannot listen on {address}: "), "Choose another port with PORT="];
     launcher.run().fails(254, &words);
-}
-
-fn progress_says_which_challenges_a_stage_meets() {
-    for (source, met) in [
-        ("forwards", "small   my-stage meets it\nlarge   my-stage meets it\n"),
-        ("silent", "small   my-stage fails with seed 1: "),
-        ("broken", "small   my-stage does not compile\n"),
-    ] {
-        // CARGO may include an argument, because make forwards it as typed.
-        let launcher = in_workspace(source, "progress --seeds 5 --programs .");
-        let finished = launcher.with(|command, folder| {
-            command.env("CARGO", format!("{} +nightly", folder.join("cargo").display()))
-        });
-        let finished = finished.run();
-        assert_eq!(finished.code, Some(0), "{}", finished.stderr);
-        assert!(finished.stdout.starts_with(met), "{source}: {}", finished.stdout);
-    }
 }

@@ -88,7 +88,7 @@ fn a_failing_program_is_shrunk_and_its_fix_is_noticed() {
     let state = watch.wait_for("valid");
     assert_contains(
         &state["headline"],
-        "node meets echo with --time-limit 0.3 --rate 20 with 2 seeds.",
+        "node passes 2 seeds of echo with --time-limit 0.3 --rate 20. That isn't the whole challenge",
     );
     assert_contains(&state["headline"], "(--challenge unique-ids)");
     assert!(state["smallest"].is_null() && state["report_version"].is_number(), "{state}");

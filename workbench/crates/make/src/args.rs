@@ -103,6 +103,7 @@ impl MakeArgs<'_> {
             Port | AllowedHost => false,
             _ if goal == Goal::Lab && self.names.contains(&PUZZLE) => true,
             Stage => self.has(Bin),
+            _ if goal == Goal::Test => !self.applies(goal, Stage),
             Bin => self.has(Stage) || (goal != Goal::Run && self.applies(goal, Stage)),
             Challenge => self.has(Scenario),
             Scenario => is_maelstrom || self.has(Challenge),

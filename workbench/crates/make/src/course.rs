@@ -11,19 +11,17 @@ use toml::de::{DeTable, DeValue};
 use crate::error::{MakeError, reject};
 use crate::goal::{Goal, Variable};
 use crate::invocation::Invocation;
-use crate::workspace::{Challenge, PACKAGE_PREFIX, Workspace};
+use crate::workspace::{PACKAGE_PREFIX, Solution, Workspace};
 
 const COURSE_FILE: &str = "book/course.toml";
-const KEYS: [&str; 4] = ["stage", "chapter", "continues", "copies"];
+const KEYS: [&str; 5] = ["stage", "chapter", "continues", "copies", "part"];
 
 /// The steps of the course, and the reader's stages.
 #[derive(Debug)]
 pub struct Course<'a> {
     workspace: &'a Workspace,
     steps: Vec<CourseStep>,
-    /// Without the stages that are named after a solution, which are for exercises and experiments.
-    own_stages: Vec<Challenge>,
-    solutions: Vec<String>,
+    solutions: Vec<Solution>,
 }
 
 /// One challenge of the course.
@@ -40,6 +38,25 @@ pub struct CourseStep {
     pub continues: Option<String>,
     /// Our stage or solution, if the reader starts from that instead.
     pub copies: Option<String>,
+    /// The title of the part that starts with this step.
+    pub part: Option<String>,
+}
+
+/// How far the reader has come with a step.
+#[derive(Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum StepStatus<'a> {
+    /// No stage has reached it.
+    NotStarted,
+    /// This stage faces it, and completes it by meeting its challenge.
+    Faced(&'a str),
+    /// A stage has moved on from it, and now faces a later challenge.
+    MovedOn {
+        /// The stage's name.
+        stage: &'a str,
+        /// The later challenge.
+        challenge: &'a str,
+    },
 }
 
 impl<'a> Course<'a> {
@@ -47,21 +64,11 @@ impl<'a> Course<'a> {
     pub fn read(workspace: &'a Workspace) -> Result<Course<'a>, MakeError> {
         let path = workspace.root().join(COURSE_FILE);
         let text = match fs::read_to_string(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                return Ok(Course {
-                    workspace,
-                    steps: vec![],
-                    own_stages: vec![],
-                    solutions: vec![],
-                });
-            }
+            Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             text => text.map_err(MakeError::path("read", &path))?,
         };
         let steps = parse(&text).or_else(|why| reject(&format!("{COURSE_FILE}: {why}")))?;
-        let solutions: Vec<_> = workspace.solutions()?.into_iter().map(|one| one.name).collect();
-        let (mut own_stages, names) = (workspace.challenges()?, workspace.own_stages());
-        own_stages.retain(|one| names.contains(&&*one.name) && !solutions.contains(&one.name));
-        Ok(Course { workspace, steps, own_stages, solutions })
+        Ok(Course { workspace, steps, solutions: workspace.solutions()? })
     }
 
     /// All steps, in order.
@@ -79,35 +86,78 @@ impl<'a> Course<'a> {
         self.steps.get(self.position(challenge)? + 1)
     }
 
-    /// The first step that remains, given pairs of a stage and a challenge that it meets.
+    /// The stage that counts for a step. If several could, the one with the chapter's name does.
     ///
-    /// A stage from an earlier chapter doesn't complete a step. It may happen to pass, but the reader would miss a chapter.
-    pub fn first_open(&self, met: &[(&str, &str)]) -> Option<&CourseStep> {
-        let completes = |stage: &str, step: &CourseStep| {
-            let own = self.own_stages.iter().find(|own| own.name == stage);
-            own.and_then(|own| self.step_of(own)).is_none_or(|faced| {
-                faced.stage == step.stage
-                    || self.position(&faced.challenge) > self.position(&step.challenge)
-            })
+    /// A stage never counts for a step that it hasn't reached. It might happen to pass, but the reader would miss a chapter.
+    pub fn status(&self, step: &CourseStep) -> StepStatus<'_> {
+        let mut reached = self.own_stages();
+        reached.retain(|(stage, faced)| self.has_reached(stage, faced, step));
+        let best = reached
+            .into_iter()
+            .min_by_key(|(stage, faced)| (*stage != step.stage, self.position(&faced.challenge)));
+        match best {
+            None => StepStatus::NotStarted,
+            Some((stage, faced)) if faced.challenge == step.challenge => StepStatus::Faced(stage),
+            Some((stage, faced)) => StepStatus::MovedOn { stage, challenge: &faced.challenge },
+        }
+    }
+
+    /// The step whose challenge a stage faces. A stage for an exercise has none.
+    pub fn step_of(&self, stage: &str) -> Option<&CourseStep> {
+        if self.is_exercise(stage) {
+            return None;
+        }
+        self.step(self.workspace.lineage(stage).last()?)
+    }
+
+    /// Whether a stage is for an exercise or an experiment. The book names those after their solutions.
+    pub fn is_exercise(&self, stage: &str) -> bool {
+        let is_for_a_step = self.steps.iter().any(|step| step.stage == stage);
+        !is_for_a_step && self.is_solution(stage.strip_prefix("my-").unwrap_or(stage))
+    }
+
+    /// Whether a stage is named after a solution that the book uses to show a failure.
+    pub fn fails_on_purpose(&self, stage: &str) -> bool {
+        self.solutions.iter().any(|solution| solution.name == stage && solution.fails)
+    }
+
+    /// Whether `challenge` is a later step than the stage's own, and its chapter keeps using this stage.
+    pub fn is_later_step_for(&self, stage: &str, challenge: &str) -> bool {
+        let (Some(faced), Some(asked)) = (self.step_of(stage), self.step(challenge)) else {
+            return false;
         };
-        self.steps.iter().find(|step| {
-            !met.iter().any(|(stage, challenge)| step.is_for(challenge) && completes(stage, step))
-        })
+        let is_later = self.position(&asked.challenge) > self.position(&faced.challenge);
+        is_later && (asked.stage == faced.stage || asked.stage == stage)
+    }
+
+    /// The stage that the book means by `name`, if the reader has kept an earlier stage instead of creating that one.
+    pub fn substitute_for(&self, name: &str) -> Option<&str> {
+        if self.workspace.stages().contains(&name) {
+            return None;
+        }
+        let step = self.steps.iter().find(|step| step.stage == name)?;
+        self.own_stage(step)
+    }
+
+    /// Whether a stage that moves from `passed` to `next` would lose its credit for `passed`.
+    pub(crate) fn would_forget(&self, passed: &str, next: &str) -> bool {
+        match (self.step(passed), self.step(next)) {
+            (Some(passed), Some(next)) => !self.builds_on(next, passed),
+            _ => false,
+        }
     }
 
     /// The command that starts or resumes a step. `just_met` is a stage, and the challenge that it has just met.
     pub fn command(&self, step: &CourseStep, just_met: Option<(&str, &str)>) -> Invocation {
         if let Some(own) = self.own_stage(step) {
-            let watch = Invocation::of(Goal::Watch).with(Variable::Stage, &own.name);
-            let faces_it = own.began_as.as_ref().is_some_and(|name| step.is_for(name));
+            let watch = Invocation::of(Goal::Watch).with(Variable::Stage, own);
+            let faces_it = self.step_of(own).is_some_and(|faced| faced.challenge == step.challenge);
             return if faces_it { watch } else { watch.facing(self.ours(&step.challenge)) };
         }
         let new = Invocation::of(Goal::New).with(Variable::Stage, &step.stage);
         match self.starting_point(step, just_met) {
             // A solution brings its challenge with it.
-            Some(from)
-                if step.copies.as_ref().is_some_and(|name| self.solutions.contains(name)) =>
-            {
+            Some(from) if step.copies.as_ref().is_some_and(|name| self.is_solution(name)) => {
                 new.with(Variable::From, &from)
             }
             Some(from) => new.with(Variable::From, &from).facing(&step.challenge),
@@ -129,23 +179,48 @@ impl<'a> Course<'a> {
             (Some((stage, met)), _) if earlier.is_for(met) && !self.workspace.is_listed(stage) => {
                 stage
             }
-            (_, Some(own)) => &own.name,
+            (_, Some(own)) => own,
             (_, None) => self.ours(&earlier.challenge),
         };
         Some(stage.to_owned())
     }
 
-    /// The reader's stage for a step: it has the chapter's name, or else one of that name's challenges.
-    fn own_stage(&self, step: &CourseStep) -> Option<&Challenge> {
-        let position = |own: &&Challenge| self.position(own.began_as.as_ref()?);
-        let fits =
-            |own: &&Challenge| self.step_of(own).is_some_and(|faced| faced.stage == step.stage);
-        let named = self.own_stages.iter().find(|own| own.name == step.stage);
-        named.or_else(|| self.own_stages.iter().filter(fits).max_by_key(position))
+    /// The reader's stages that face a step, each with that step.
+    fn own_stages(&self) -> Vec<(&str, &CourseStep)> {
+        let stages = self.workspace.own_stages().into_iter();
+        stages.filter_map(|stage| Some((stage, self.step_of(stage)?))).collect()
     }
 
-    fn step_of(&self, own: &Challenge) -> Option<&CourseStep> {
-        self.step(own.began_as.as_ref()?)
+    /// The reader's stage for a step: it has the chapter's name, or else one of that name's challenges.
+    fn own_stage(&self, step: &CourseStep) -> Option<&str> {
+        if let Some(named) = self.workspace.own_stages().into_iter().find(|own| *own == step.stage)
+        {
+            return Some(named);
+        }
+        if let StepStatus::Faced(faced) = self.status(step) {
+            return Some(faced);
+        }
+        let namesakes =
+            self.own_stages().into_iter().filter(|(_, faced)| faced.stage == step.stage);
+        let (stage, _) = namesakes.max_by_key(|(_, faced)| self.position(&faced.challenge))?;
+        Some(stage)
+    }
+
+    /// Whether a stage, which now faces the step `faced`, is at `step` or has come through it.
+    fn has_reached(&self, stage: &str, faced: &CourseStep, step: &CourseStep) -> bool {
+        let passed = self.workspace.passed_by(stage).iter().filter_map(|name| self.step(name));
+        passed.chain([faced]).any(|later| self.builds_on(later, step))
+    }
+
+    /// Whether `later` is `earlier`, or continues it, directly or through other steps.
+    fn builds_on(&self, later: &CourseStep, earlier: &CourseStep) -> bool {
+        let previous = later.continues.as_ref().and_then(|name| self.step(name));
+        later.challenge == earlier.challenge
+            || previous.is_some_and(|previous| self.builds_on(previous, earlier))
+    }
+
+    fn is_solution(&self, name: &str) -> bool {
+        self.solutions.iter().any(|solution| solution.name == name)
     }
 
     fn position(&self, challenge: &str) -> Option<usize> {
@@ -188,12 +263,13 @@ fn parse(text: &str) -> Result<Vec<CourseStep>, String> {
 fn parse_step(challenge: &str, value: &DeValue) -> Option<CourseStep> {
     let fields = KEYS.map(|key| value.get(key)?.get_ref().as_str());
     let are_all_known = fields.iter().flatten().count() == value.as_table()?.len();
-    let [stage, chapter, continues, copies] = fields;
+    let [stage, chapter, continues, copies, part] = fields;
     are_all_known.then(|| CourseStep {
         challenge: challenge.to_owned(),
         chapter: format!("book/src/{}.md", chapter.unwrap_or(challenge)),
         stage: stage.map_or_else(|| format!("my-{challenge}"), str::to_owned),
         continues: continues.map(str::to_owned),
         copies: copies.map(str::to_owned),
+        part: part.map(str::to_owned),
     })
 }

@@ -2,9 +2,13 @@
 //!
 //! ```text
 //! workbench-make GOAL 'ALL_GOALS' 'VARIABLES_SET_BY_THE_USER' CALLER_FOLDER [FLAG]…
+//! workbench-make --assess STAGE …            decides whether a stage meets its challenge, for `make test`;
+//!                                            the other arguments are those that follow a GOAL
 //! workbench-make --own-stages                lists the stages that the user has created
+//! workbench-make --failing-stages            lists the names of the stages that the book makes fail on purpose
 //! workbench-make --stage-packages            lists the packages of the tutorial's stages
 //! workbench-make --package STAGE             prints the name of a stage's package
+//! workbench-make --folder STAGE              prints a stage's folder
 //! workbench-make --last-stage                prints the name of the stage that `make soak` sweeps
 //! workbench-make --build-simulation PACKAGE  builds a stage's simulation, as `make simulate` does
 //! ```
@@ -16,8 +20,12 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use workbench_make::build::{self, Profile};
+use workbench_make::course::Course;
 use workbench_make::recipe::{self, Builder, Context, LastStep};
-use workbench_make::{Build, Goal, MakeArgs, MakeError, Pgo, Workspace, own_stage};
+use workbench_make::workspace::StageCrate;
+use workbench_make::{
+    Build, Goal, Invocation, MakeArgs, MakeError, Pgo, Variable, Workspace, own_stage,
+};
 
 fn main() -> ExitCode {
     let Err(error) = follow_arguments().and_then(finish) else { return ExitCode::SUCCESS };
@@ -31,6 +39,12 @@ fn follow_arguments() -> Result<LastStep, MakeError> {
     let workspace = &Workspace::read(Path::new(""))?;
     match &arguments[..] {
         [flag] if flag == "--own-stages" => Ok(LastStep::Print(workspace.own_stages().join("\n"))),
+        [flag] if flag == "--failing-stages" => {
+            let course = Course::read(workspace)?;
+            let mut stages = workspace.own_stages();
+            stages.retain(|stage| course.fails_on_purpose(stage));
+            Ok(LastStep::Print(stages.join("\n")))
+        }
         [flag] if flag == "--stage-packages" => {
             let stages = workspace.stages().into_iter().filter(|stage| workspace.is_listed(stage));
             let packages = stages.map(|stage| workspace.stage_crate(stage).package + "\n");
@@ -40,38 +54,86 @@ fn follow_arguments() -> Result<LastStep, MakeError> {
             Build::simulation(package, Profile::Dev).run(&[]).map(|_| LastStep::Nothing)
         }
         [flag, stage] if flag == "--package" => {
-            let stage = workspace.canonical_name(stage.trim_end_matches('/'));
-            Ok(LastStep::Print(workspace.stage_crate(&stage).package))
+            Ok(LastStep::Print(crate_of(workspace, stage).package))
+        }
+        [flag, stage] if flag == "--folder" => {
+            Ok(LastStep::Print(crate_of(workspace, stage).folder.display().to_string()))
         }
         [flag] if flag == "--last-stage" => {
             Ok(LastStep::Print(workspace.last_stage().unwrap_or_default().to_owned()))
         }
-        [goal, goals, names, folder, more_flags @ ..] => {
-            let [goals, names] =
-                [goals, names].map(|words| words.split_ascii_whitespace().collect());
-            let environment = &|name: &str| Some(env::var_os(name)?.to_string_lossy().into_owned());
-            let (goal, typed) = (Goal::named(goal), MakeArgs { goals, names, environment });
-            if let Some(note) = typed.note(goal) {
-                print_stderr(&note);
-            }
-            let asked = &typed.invocation(goal)?;
-            let workspace = &prepare_stages(workspace)?;
-            recipe::notes(asked, workspace).iter().for_each(|note| print_stderr(note));
-            let make = &Context {
-                asked,
-                more_flags,
-                typed_in: Path::new(folder),
-                workspace,
-                builder: &Cargo,
-            };
-            let last_step = recipe::follow(make)?;
-            if let Some(note) = recipe::borrowing_note(make) {
-                print_stderr(&note);
-            }
-            Ok(last_step)
+        [flag, stage, call @ ..] if flag == "--assess" => {
+            assess(workspace, stage, &Call::read(call)?)
         }
-        _ => Err(MakeError::Asked("this program is for the Makefile: type `make`".to_owned())),
+        [goal, call @ ..] => follow_goal(workspace, Goal::named(goal), &Call::read(call)?),
+        [] => Err(not_from_makefile()),
     }
+}
+
+fn crate_of(workspace: &Workspace, typed: &str) -> StageCrate {
+    workspace.stage_crate(&recipe::stage_meant_by(workspace, typed.trim_end_matches('/')))
+}
+
+/// How the user called `make`.
+struct Call<'a> {
+    typed: MakeArgs<'a>,
+    folder: &'a Path,
+    more_flags: &'a [String],
+}
+
+impl<'a> Call<'a> {
+    fn read(arguments: &'a [String]) -> Result<Call<'a>, MakeError> {
+        let [goals, names, folder, more_flags @ ..] = arguments else {
+            return Err(not_from_makefile());
+        };
+        let typed = MakeArgs {
+            goals: goals.split_ascii_whitespace().collect(),
+            names: names.split_ascii_whitespace().collect(),
+            environment: &environment_variable,
+        };
+        Ok(Call { typed, folder: Path::new(folder), more_flags })
+    }
+
+    fn context(&self, asked: &'a Invocation, workspace: &'a Workspace) -> Context<'a> {
+        Context {
+            asked,
+            more_flags: self.more_flags,
+            typed_in: self.folder,
+            workspace,
+            builder: &Cargo,
+        }
+    }
+}
+
+fn environment_variable(name: &str) -> Option<String> {
+    Some(env::var_os(name)?.to_string_lossy().into_owned())
+}
+
+fn not_from_makefile() -> MakeError {
+    MakeError::Asked("this program is for the Makefile: type `make`".to_owned())
+}
+
+fn follow_goal(workspace: &Workspace, goal: Goal, call: &Call) -> Result<LastStep, MakeError> {
+    if let Some(note) = call.typed.note(goal) {
+        print_stderr(&note);
+    }
+    let asked = &call.typed.invocation(goal)?;
+    let workspace = &prepare_stages(workspace)?;
+    recipe::notes(asked, workspace).iter().for_each(|note| print_stderr(note));
+
+    let make = &call.context(asked, workspace);
+    let last_step = recipe::follow(make)?;
+    if let Some(note) = recipe::borrowing_note(make) {
+        print_stderr(&note);
+    }
+    Ok(last_step)
+}
+
+/// `make test` has already followed its goal, so this prints no notes.
+fn assess(workspace: &Workspace, stage: &str, call: &Call) -> Result<LastStep, MakeError> {
+    let asked =
+        call.typed.invocation(Goal::Test)?.with(Variable::Stage, stage.trim_end_matches('/'));
+    recipe::assess(&call.context(&asked, workspace))
 }
 
 /// Lets cargo build the code that is now in each stage's folder. Returns the workspace as it is afterwards.

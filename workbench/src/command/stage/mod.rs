@@ -20,6 +20,7 @@ use world::text::wrap;
 
 use self::shrink::ShrinkArguments;
 use super::arguments::parse;
+use super::assess::AssessArguments;
 use super::exit::{HELP_WIDTH, exit, print_and_exit};
 use super::outcomes::OutcomesArguments;
 use super::own_stdout::OwnStdout;
@@ -44,6 +45,8 @@ enum SimulateCommand {
     Shrink(Box<ShrinkArguments>),
     #[command(hide = true)]
     Outcomes(Box<OutcomesArguments>),
+    #[command(hide = true)]
+    Assess(AssessArguments),
     #[command(hide = true)]
     Lab,
     // Lets `make prune` use a `simulate` example that is already built, instead of building the workbench.
@@ -76,6 +79,7 @@ pub fn simulate_program(program: Program) -> ExitCode {
         Ok(SimulateCommand::Sweep(arguments)) => exit(arguments.run(&program, terminal)),
         Ok(SimulateCommand::Shrink(arguments)) => exit(shrink(program, &arguments, terminal)),
         Ok(SimulateCommand::Outcomes(arguments)) => exit(arguments.run(&program)),
+        Ok(SimulateCommand::Assess(arguments)) => exit(arguments.run(terminal)),
         Ok(SimulateCommand::Lab) => exit(lab::answer(&program)),
         Ok(SimulateCommand::Prune(arguments)) => print_and_exit(arguments.run()),
         Err(status) => status,

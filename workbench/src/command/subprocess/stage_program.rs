@@ -1,4 +1,4 @@
-//! Builds and runs a stage's `simulate` example, for `watch`, `compare` and `progress`.
+//! Builds and runs a stage's `simulate` example, for `compare` and for assessments.
 
 use std::io;
 use std::ops::ControlFlow;
@@ -7,11 +7,13 @@ use std::path::{Path, PathBuf};
 use runner::console::Terminal;
 use tokio::process::Command;
 use workbench_make::build::{Build, Profile, simulation_of};
-use workbench_make::own_stage::{has_opted_out, rule_test_command, touch_replaced_files};
+use workbench_make::own_stage::{rule_test_command, touch_replaced_files};
 use workbench_make::workspace::{StageCrate, Workspace};
 use world::error::{Error, WRONG_ARGUMENTS};
+use world::text::quoted;
 
 use super::child::{self, Finished};
+use crate::assessment::{Candidate, RuleTests, SweepEnd};
 use crate::output::seed_outcome::SeedOutcome;
 
 /// Cargo's default folder for built examples.
@@ -32,15 +34,6 @@ pub struct StageProgram {
     pub terminal: Terminal,
 }
 
-/// The result of a stage's rule tests, with what they or the compiler printed.
-pub enum RuleTests {
-    Absent,
-    DoNotCompile(String),
-    Failed(String),
-    /// No test failed. The last line summarises the results.
-    Succeeded(String),
-}
-
 impl StageProgram {
     /// If no path is given, the executable is expected in cargo's default folder.
     pub fn of(stage: String, simulate: Option<PathBuf>, terminal: Terminal) -> StageProgram {
@@ -55,26 +48,6 @@ impl StageProgram {
         let colour = if self.terminal.has_colour { "always" } else { "never" };
         let build = Build::simulation(&stage_crate(&self.stage).package, Profile::Dev);
         child::run(&mut build.command(&["--quiet", "--color", colour]).into()).await
-    }
-
-    /// Whether the chapter's checkpoints apply. Deleting the rule tests opts out of them too.
-    pub fn follows_its_chapter(&self) -> bool {
-        !has_opted_out(Path::new(""), &stage_crate(&self.stage))
-    }
-
-    /// Builds the stage's rule tests, and runs them for a challenge.
-    pub async fn test_rules(&self, challenge: &str) -> Result<RuleTests, Error> {
-        let command = || rule_test_command(Path::new(""), &stage_crate(&self.stage), challenge);
-        let Some((build, test)) = command().zip(command()) else { return Ok(RuleTests::Absent) };
-        let built = child::run(Command::from(build).arg("--no-run")).await?;
-        if !built.status.success() {
-            return Ok(RuleTests::DoNotCompile(built.stderr));
-        }
-        let Finished { status, stderr, .. } = child::run(&mut test.into()).await?;
-        // Cargo repeats the compiler's warnings, and adds a line of its own after a failure.
-        let lines = stderr.strip_prefix(&built.stderr).unwrap_or(&stderr).split_inclusive('\n');
-        let text = lines.filter(|line| !line.contains("test failed, to rerun")).collect();
-        Ok(if status.success() { RuleTests::Succeeded(text) } else { RuleTests::Failed(text) })
     }
 
     /// Passes the program a [`Question`](crate::lab::Question) from the lab's web page. Returns the JSON answer.
@@ -103,12 +76,12 @@ impl StageProgram {
 
     /// Simulates `seeds` runs, and passes their outcomes to `each` in seed order. Stops early if `each` returns
     /// `Break`. Returns `Ok(Err(reason))` if the program exits before it has reported every seed.
-    pub async fn sweep(
+    pub async fn outcomes(
         &self,
         flags: &[String],
         seeds: u64,
         each: impl FnMut(SeedOutcome) -> ControlFlow<()>,
-    ) -> Result<Result<(), String>, Error> {
+    ) -> Result<SweepEnd, Error> {
         read_outcomes(|flags| self.command("outcomes", flags), flags, seeds, each).await
     }
 
@@ -119,14 +92,52 @@ impl StageProgram {
     }
 }
 
-/// Like [`StageProgram::sweep`], for any program with an `outcomes` subcommand. The closure `command` receives the
+impl Candidate for StageProgram {
+    async fn sweep(
+        &self,
+        flags: &[String],
+        first: u64,
+        count: u64,
+        each: impl FnMut(SeedOutcome) -> ControlFlow<()>,
+    ) -> Result<SweepEnd, Error> {
+        self.outcomes(&from_seed(flags, first), count, each).await
+    }
+
+    /// Builds the stage's rule tests, and runs them for a challenge.
+    async fn test_rules(&self, challenge: &str) -> Result<RuleTests, Error> {
+        let command = || rule_test_command(Path::new(""), &stage_crate(&self.stage), challenge);
+        let Some((build, test)) = command().zip(command()) else { return Ok(RuleTests::Absent) };
+        let built = child::run(Command::from(build).arg("--no-run")).await?;
+        if !built.status.success() {
+            return Ok(RuleTests::DoNotCompile(built.stderr));
+        }
+        let Finished { status, stderr, .. } = child::run(&mut test.into()).await?;
+        // Cargo repeats the compiler's warnings, and adds a line of its own after a failure.
+        let lines = stderr.strip_prefix(&built.stderr).unwrap_or(&stderr).split_inclusive('\n');
+        let text = lines.filter(|line| !line.contains("test failed, to rerun")).collect();
+        Ok(if status.success() { RuleTests::Succeeded(text) } else { RuleTests::Failed(text) })
+    }
+
+    fn test_command(&self, flags: &[&str]) -> String {
+        let words = [self.simulate.to_string_lossy().into_owned(), "test".to_owned()];
+        let words = words.iter().map(String::as_str).chain(flags.iter().copied());
+        words.map(quoted).collect::<Vec<_>>().join(" ")
+    }
+}
+
+/// Adds `--seed`, which overrides any seed in `flags`.
+pub fn from_seed(flags: &[String], first: u64) -> Vec<String> {
+    [flags, &["--seed".to_owned(), first.to_string()]].concat()
+}
+
+/// Like [`StageProgram::outcomes`], for any program with an `outcomes` subcommand. The closure `command` receives the
 /// flags, and builds the command line that runs that subcommand.
 pub async fn read_outcomes(
     command: impl FnOnce(&[String]) -> Command,
     flags: &[String],
     seeds: u64,
     mut each: impl FnMut(SeedOutcome) -> ControlFlow<()>,
-) -> Result<Result<(), String>, Error> {
+) -> Result<SweepEnd, Error> {
     let mut command = command(&[flags, &["--seeds".to_owned(), seeds.to_string()]].concat());
     let (mut left, mut is_enough) = (seeds, false);
     let finished = child::run_by_line(&mut command, |line| {

@@ -17,6 +17,7 @@ use super::rounds::Watch;
 use super::run_flags::RunFlags;
 use super::subject::WatchSubject;
 use super::watched_paths::{PROGRAM, WatchedPaths};
+use crate::assessment::{Assignment, Subject};
 use crate::challenge::challenges_file;
 use crate::command::exit::usage_status;
 use crate::command::jobs::Jobs;
@@ -114,8 +115,9 @@ impl WatchArguments {
     /// stage does not compile, or if the program has not been built yet.
     pub fn run(self) -> Result<u8, Error> {
         let terminal = Terminal::detect();
-        let (subject, curriculum) = self.subject(terminal)?;
-        let options = match Options::parse(curriculum.setup()?.flags.iter().map(String::as_str)) {
+        let (subject, mut curriculum) = self.subject(terminal)?;
+        let flags = curriculum.setup()?.requirements.flags;
+        let options = match Options::parse(flags.iter().map(String::as_str)) {
             Ok(options) => options,
             Err(error) => return Ok(usage_status(&error)),
         };
@@ -131,12 +133,14 @@ impl WatchArguments {
             // Ignore a failure to open the browser, because the page's address is printed anyway.
             browser::open(format!("http://{}", server.address()));
         }
-        let first = options.seed.unwrap_or(1);
+        // The lab is for experiments, which may use any challenge.
+        if !self.lab {
+            curriculum.catch_up()?;
+        }
         let watch = Watch {
             subject,
             seeds: self.seeds,
             jobs: self.jobs,
-            first,
             lab,
             begins_in_lab: self.lab,
             terminal,
@@ -186,8 +190,8 @@ impl WatchArguments {
             )));
         }
         let challenge = self.challenge.clone().or_else(|| (!has_flags).then(|| stage.clone()));
-        let curriculum =
-            Curriculum { stage: Some(stage.clone()), challenge, flags, draws: self.draw };
+        let subject = Subject::Stage(stage.clone());
+        let curriculum = Curriculum(Assignment { subject, challenge, flags, draws: self.draw });
         let program = StageProgram::of(stage.clone(), self.simulate.clone(), terminal);
         Ok((WatchSubject::Stage(program), curriculum))
     }
@@ -219,7 +223,8 @@ impl WatchArguments {
         let node = NodeCommand { file: program.to_owned(), arguments };
         let program = WatchedProgram::new(node, self.watch.paths.clone(), terminal)?;
         let challenge = self.challenge.clone();
-        let curriculum = Curriculum { stage: None, challenge, flags, draws };
+        let subject = Subject::Program(program.name());
+        let curriculum = Curriculum(Assignment { subject, challenge, flags, draws });
         Ok((WatchSubject::Program(program), curriculum))
     }
 }

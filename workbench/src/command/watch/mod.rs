@@ -17,7 +17,6 @@ mod round_outcome;
 mod rounds;
 mod run_flags;
 mod subject;
-mod swept;
 mod watched_paths;
 
 pub use self::arguments::WatchArguments;

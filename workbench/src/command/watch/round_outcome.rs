@@ -66,6 +66,19 @@ impl RoundOutcome {
         RoundOutcome::of(RoundKind::Broken, headline, text)
     }
 
+    /// A valid outcome that has nothing to show yet.
+    pub fn valid() -> RoundOutcome {
+        RoundOutcome::of(RoundKind::Valid, "", String::new())
+    }
+
+    /// Removes text that the terminal has already shown. The web page needs it only if there is no report to show.
+    pub fn already_shown(mut self) -> RoundOutcome {
+        if self.report.is_some() {
+            self.text.clear();
+        }
+        self
+    }
+
     /// An outcome without a report.
     pub fn of(kind: RoundKind, headline: &str, text: String) -> RoundOutcome {
         let headline = headline.to_owned();

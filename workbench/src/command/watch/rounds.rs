@@ -10,13 +10,14 @@ use std::time::Duration;
 use chrono::Local;
 use runner::console::{Terminal, print_stderr};
 use runner::run::ctrl_c::CtrlC;
+use tokio::sync::mpsc::Receiver;
 use tokio::time::sleep;
 use world::error::Error;
 use world::text::quoted;
 
 use super::authors::Change;
 use super::changes::{FileChanges, announcement};
-use super::curriculum::{Curriculum, RoundSetup};
+use super::curriculum::Curriculum;
 use super::enter::on_enter;
 use super::interruption::Interruption;
 use super::lab::Lab;
@@ -24,10 +25,11 @@ use super::page::WatchPage;
 use super::round::Round;
 use super::round_outcome::{Observer, RoundKind, RoundOutcome};
 use super::subject::WatchSubject;
+use crate::assessment;
 use crate::command::exit::print;
 use crate::command::jobs::Jobs;
+use crate::command::process_sweep;
 use crate::command::status_line::StatusLine;
-use crate::command::{process_sweep, progress};
 use crate::http::LocalServer;
 use crate::options::Options;
 
@@ -40,7 +42,6 @@ pub struct Watch {
     pub subject: WatchSubject,
     /// The value of `--seeds`. If it is `None`, the number of seeds depends on the challenge.
     pub seeds: Option<u64>,
-    pub first: u64,
     pub jobs: Jobs,
     /// The lab, an interactive view of a simulation. `None` for an external program, because only a stage has a lab.
     pub lab: Option<Arc<Lab>>,
@@ -48,12 +49,27 @@ pub struct Watch {
     pub terminal: Terminal,
 }
 
+/// The sources of the user's input.
+struct Inputs {
+    ctrl_c: CtrlC,
+    changes: FileChanges,
+    next_requests: Receiver<String>,
+}
+
+enum Input {
+    CtrlC,
+    /// The user has changed this file.
+    Edit(PathBuf),
+    /// The user has pressed Enter or the page's button, to continue to this challenge.
+    Next(String),
+}
+
 impl Watch {
-    fn seeds(&self, setup: &RoundSetup) -> u64 {
+    fn seeds(&self, flags: &[String]) -> u64 {
         self.seeds.unwrap_or_else(|| match self.subject {
-            WatchSubject::Stage(_) => progress::default_seeds(&setup.flags),
+            WatchSubject::Stage(_) => assessment::default_seeds(flags),
             // If the flags are invalid, the number doesn't matter, because the sweep will report the error.
-            WatchSubject::Program(_) => Options::parse(setup.flags.iter().map(String::as_str))
+            WatchSubject::Program(_) => Options::parse(flags.iter().map(String::as_str))
                 .map_or(1, |options| process_sweep::default_seeds(&options)),
         })
     }
@@ -65,63 +81,74 @@ impl Watch {
         mut curriculum: Curriculum,
         server: LocalServer,
     ) -> Result<u8, Error> {
-        let mut ctrl_c = CtrlC::of_process()?;
+        let ctrl_c = CtrlC::of_process()?;
         let address = server.address();
-        let (server, has_lab) = match &self.lab {
-            Some(lab) => (lab.attach(server), true),
-            None => (server, false),
+        let server = match &self.lab {
+            Some(lab) => lab.attach(server),
+            None => server,
         };
-        let (page, mut next_requests) = WatchPage::serve(server, has_lab, self.begins_in_lab)?;
+        let (page, next_requests) =
+            WatchPage::serve(server, self.lab.is_some(), self.begins_in_lab)?;
         if self.terminal.has_stdin {
             let page = page.clone();
             on_enter(move || page.request_next())?;
         }
-        let (mut changes, when) = self.subject.watch();
-        let last = self.first.saturating_add(self.seeds(&curriculum.setup()?) - 1);
-        print_stderr(&format!(
-            "{}, seeds {} to {last}\n\
-             {when}\n\
-             The page is at http://{}. Stop with Ctrl-C.",
-            options.introduction(),
-            self.first,
-            address,
-        ));
+        let (changes, when) = self.subject.watch();
+
+        let requirements = curriculum.setup()?.requirements;
+        let first = requirements.first_seed();
+        let last = first.saturating_add(self.seeds(&requirements.flags) - 1);
+        print_stderr(&format!("{}, seeds {first} to {last}\n{when}", options.introduction()));
+        print_stderr(&format!("The page is at http://{address}. Stop with Ctrl-C."));
         options.without_effect().iter().for_each(|note| print_stderr(note));
+
+        let mut inputs = Inputs { ctrl_c, changes, next_requests };
         loop {
-            // Dropping the round at the end of this block kills the programs that it started.
-            let next = {
-                let interruption = Interruption::default();
-                let is_running = Cell::new(true);
-                let mut round = pin!(async {
-                    let ended = self.round_with_retries(&curriculum, &page, &interruption).await;
-                    is_running.set(false);
-                    ended
-                });
-                tokio::select! {
-                    biased;
-                    () = ctrl_c.pressed() => {
-                        if interruption.request() {
-                            tokio::select! {
-                                biased;
-                                () = ctrl_c.pressed() => {}
-                                _ = round => {}
-                            }
-                        }
-                        return Ok(0);
-                    }
-                    changed = next_edit(&mut changes, &is_running) => {
-                        if matches!(self.subject, WatchSubject::Program(_)) {
-                            print_headline(&announcement(&changed))?;
-                        }
-                        continue;
-                    }
-                    Some(next) = next_requests.recv() => next,
-                    // If the round ends without an error, `select!` keeps waiting for the other branches.
-                    Err(error) = round.as_mut() => return Err(error),
+            match self.round_until_input(&curriculum, &page, &mut inputs).await? {
+                Input::CtrlC => return Ok(0),
+                Input::Edit(file) if matches!(self.subject, WatchSubject::Program(_)) => {
+                    print_headline(&announcement(&file))?;
                 }
-            };
-            curriculum.continue_to(&next)?;
+                Input::Edit(_) => {}
+                Input::Next(challenge) => curriculum.continue_to(&challenge)?,
+            }
         }
+    }
+
+    /// Runs a round, and waits until the user does something. That cancels the round if it is still running, and kills
+    /// the programs that it started.
+    async fn round_until_input(
+        &self,
+        curriculum: &Curriculum,
+        page: &WatchPage,
+        inputs: &mut Inputs,
+    ) -> Result<Input, Error> {
+        let interruption = Interruption::default();
+        let is_running = Cell::new(true);
+        let mut round = pin!(async {
+            let ended = self.round_with_retries(curriculum, page, &interruption).await;
+            is_running.set(false);
+            ended
+        });
+
+        tokio::select! {
+            biased;
+            () = inputs.ctrl_c.pressed() => {}
+            file = next_edit(&mut inputs.changes, &is_running) => return Ok(Input::Edit(file)),
+            Some(next) = inputs.next_requests.recv() => return Ok(Input::Next(next)),
+            // If the round ends without an error, `select!` keeps waiting for the other branches.
+            Err(error) = round.as_mut() => return Err(error),
+        }
+
+        // A round that is shrinking shows its smallest run so far, unless Ctrl-C is pressed again.
+        if interruption.request() {
+            tokio::select! {
+                biased;
+                () = inputs.ctrl_c.pressed() => {}
+                _ = round => {}
+            }
+        }
+        Ok(Input::CtrlC)
     }
 
     /// Runs a round, and shows its outcome in the terminal and on the page. Retries the round as long as the operating
@@ -163,17 +190,17 @@ impl Watch {
         page: &WatchPage,
         interruption: &Interruption,
     ) -> Result<RoundOutcome, Error> {
-        let Watch { subject, first, lab, .. } = self;
+        let Watch { subject, lab, .. } = self;
         let setup = &match curriculum.setup() {
             Ok(setup) => setup,
             Err(error) => {
                 return Ok(RoundOutcome::broken("There is nothing to run.", format!("{error}\n")));
             }
         };
-        page.start_round(&subject.name(), setup.challenge.as_deref());
+        page.start_round(&subject.name(), setup.requirements.title.as_deref());
         let observer = &Observers { page, lab: lab.as_deref(), progress: StatusLine::new() };
-        let (seeds, first) = (self.seeds(setup), *first);
-        Round { subject, setup, seeds, first, jobs: self.jobs, observer, interruption }.run().await
+        let seeds = self.seeds(&setup.requirements.flags);
+        Round { subject, setup, seeds, jobs: self.jobs, observer, interruption }.run().await
     }
 }
 

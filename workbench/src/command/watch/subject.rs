@@ -10,10 +10,10 @@ use world::text::{joined, quoted};
 
 use super::changes::FileChanges;
 use super::program::WatchedProgram;
+use crate::assessment::Candidate;
 use crate::command::shrinking::{make_scenario_command, test_command};
 use crate::command::subprocess::stage_program::{StageProgram, stage_crate};
 use crate::options::Options;
-use crate::options::words::without_flags;
 
 /// The crate that every stage depends on.
 const COMMON: &str = "common";
@@ -53,18 +53,6 @@ impl WatchSubject {
         }
     }
 
-    pub fn reproduce(&self, flags: &[String], seed: u64) -> String {
-        match parse(flags).filter(|options| options.reproduce_with.is_some()) {
-            Some(options) => options.reproduce(seed),
-            None => {
-                let seed = seed.to_string();
-                let mut flags = without_flags(flags.iter().map(String::as_str), &["--seed"], &[]);
-                flags.extend(["--seed", &seed]);
-                self.test_command(&flags)
-            }
-        }
-    }
-
     /// Copies a scenario to a path that survives the next change, so that the user can test a fix with the scenario.
     /// Returns the command that runs the copy.
     pub fn keep_scenario(&self, scenario: &Path, flags: &[String]) -> Result<String, Error> {
@@ -80,12 +68,14 @@ impl WatchSubject {
     }
 
     /// The `test` command with these flags, as a person would type it.
-    fn test_command(&self, flags: &[&str]) -> String {
-        let program = match self {
-            WatchSubject::Stage(program) => program.simulate.clone().into_os_string(),
-            WatchSubject::Program(_) => env::args_os().next().unwrap_or("workbench".into()),
-        };
-        test_command(&program.to_string_lossy(), flags, self.node())
+    pub fn test_command(&self, flags: &[&str]) -> String {
+        match self {
+            WatchSubject::Stage(program) => program.test_command(flags),
+            WatchSubject::Program(program) => {
+                let workbench = env::args_os().next().unwrap_or("workbench".into());
+                test_command(&workbench.to_string_lossy(), flags, Some(&program.node))
+            }
+        }
     }
 
     fn node(&self) -> Option<&NodeCommand> {

@@ -11,7 +11,7 @@ use super::name::{crate_name, package_rejection};
 use super::new::{files, is_crate_name_a_module};
 use super::source::{read, rename, write};
 use crate::error::{MakeError, reject};
-use crate::workspace::{StageCrate, Workspace};
+use crate::workspace::{OWN_DESCRIPTION, StageCrate, Workspace};
 
 /// Renames the package of each copied stage, which shares its package's name with another stage. Returns a note for
 /// each such stage, which says what was changed, or what the user must do instead.
@@ -107,7 +107,7 @@ fn rename_package(workspace: &Workspace, stage: &str, original: &str) -> Result<
     }
     let path = root.join(copy.manifest());
     let mut manifest = Manifest::read(&path)?;
-    manifest.rename(&copy.package, name, &format!("Your own stage, copied from {original}."));
+    manifest.rename(&copy.package, name, &format!("{OWN_DESCRIPTION}, copied from {original}."));
     if !manifest.has_challenge() {
         manifest.set_challenge(original, "");
     }

@@ -11,6 +11,7 @@ use crate::error::{MakeError, reject};
 use crate::workspace::{CHALLENGE_COMMENT, STAGE_TABLE, challenge_comment};
 
 const PREVIOUS_COMMENT: &str = "# The baseline for `make diff` and `make compare`.";
+const PASSED_COMMENT: &str = "# Earlier challenges that `make progress` credits to this stage.";
 
 pub(super) struct Manifest(DocumentMut);
 
@@ -29,14 +30,13 @@ impl Manifest {
 
     /// Renames the package, and the targets that are named after it.
     pub fn rename(&mut self, old: &str, new: &str, description: &str) {
-        for (table, key, text) in [
-            ("package", "name", new),
-            ("package", "description", description),
-            ("lib", "name", &crate_name(new)),
-        ] {
-            if let Some(table) = self.0.get_mut(table) {
-                replace_string(table, key, text);
-            }
+        if let Some(package) = self.0.get_mut("package").filter(|package| package.is_table_like()) {
+            replace_string(package, "name", new);
+            package["description"].or_insert(value(""));
+            replace_string(package, "description", description);
+        }
+        if let Some(library) = self.0.get_mut("lib") {
+            replace_string(library, "name", &crate_name(new));
         }
         self.rename_target("bin", old, new);
         self.rename_target("example", &simulation_of(old), &simulation_of(new));
@@ -97,18 +97,29 @@ impl Manifest {
         self.set_metadata("previous", stage, PREVIOUS_COMMENT);
     }
 
-    /// Sets a key in the stage's metadata. A new key gets the comment, except in an inline table.
+    /// Adds a challenge to `passed`, the list of those from which the stage has moved on.
+    pub fn add_passed(&mut self, challenge: &str) {
+        let Some(stage) = self.table(STAGE_TABLE) else { return };
+        let mut passed = stage.get("passed").and_then(Item::as_array).cloned().unwrap_or_default();
+        if !passed.iter().any(|name| name.as_str() == Some(challenge)) {
+            passed.push(challenge);
+        }
+        set_key(stage, "passed", value(passed), PASSED_COMMENT);
+    }
+
+    pub fn remove_passed(&mut self) {
+        if let Some(stage) = self.table(STAGE_TABLE).and_then(Item::as_table_like_mut) {
+            stage.remove("passed");
+        }
+    }
+
+    /// Sets a key in the stage's metadata.
     fn set_metadata(&mut self, key: &str, text: &str, comment: &str) {
         match self.table(STAGE_TABLE) {
             Some(stage) if stage.get(key).is_some_and(Item::is_str) => {
                 replace_string(stage, key, text)
             }
-            Some(Item::Table(stage)) => {
-                let key = Key::new(key).with_leaf_decor(Decor::new(format!("{comment}\n"), " "));
-                stage.insert_formatted(&key, value(text));
-                stage.sort_values();
-            }
-            Some(inline) => inline[key] = value(text),
+            Some(stage) => set_key(stage, key, value(text), comment),
             None => {}
         }
     }
@@ -129,6 +140,18 @@ impl Manifest {
 impl fmt::Display for Manifest {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
         self.0.fmt(formatter)
+    }
+}
+
+/// Sets a key of a table. The key gets the comment, except in an inline table.
+fn set_key(table: &mut Item, key: &str, item: Item, comment: &str) {
+    match table {
+        Item::Table(table) => {
+            let key = Key::new(key).with_leaf_decor(Decor::new(format!("{comment}\n"), " "));
+            table.insert_formatted(&key, item);
+            table.sort_values();
+        }
+        inline => inline[key] = item,
     }
 }
 

@@ -1,8 +1,10 @@
-//! Creates and removes the user's own stages, and keeps them working after their folders are copied or replaced.
+//! Creates, advances and removes the user's own stages, and keeps them working after their folders are copied or replaced.
 
+mod checker;
 mod copies;
 mod manifest;
 mod modified;
+mod move_on;
 mod name;
 mod new;
 mod packages;
@@ -11,12 +13,16 @@ mod replaced;
 mod rule_tests;
 mod source;
 
+#[doc(hidden)]
+pub use checker::{OutdatedChecker, outdated_checker};
 pub use copies::rename_copies;
+#[doc(hidden)]
+pub use move_on::move_on;
 pub use name::crate_name;
 pub(crate) use new::files;
 pub use new::{NewStage, workload_code};
 pub use remove::remove;
 pub use replaced::touch_replaced_files;
 #[doc(hidden)]
-pub use rule_tests::{CHALLENGE_VARIABLE, add_rule_tests, has_opted_out, rule_test_command};
+pub use rule_tests::{CHALLENGE_VARIABLE, has_opted_out, rule_test_command};
 pub(crate) use source::rename;

@@ -12,7 +12,7 @@ use super::source::{read, rename, write};
 use crate::course::Course;
 use crate::error::{MakeError, reject};
 use crate::workspace::{
-    CHALLENGE_TEST, PACKAGE_PREFIX, STARTER, Solution, StageCrate, WORKLOAD_FILE, Workspace,
+    OWN_DESCRIPTION, PACKAGE_PREFIX, STARTER, Solution, StageCrate, WORKLOAD_FILE, Workspace,
     challenges_file,
 };
 
@@ -136,16 +136,16 @@ impl NewStage<'_> {
             }
             _ => String::new(),
         };
-        let tests = match has_rule_tests(workspace.root(), &workspace.stage_crate(name)) {
-            true => "tests: the chapter's rules, and the challenge",
-            false => "test: the challenge",
+        let rules = match has_rule_tests(workspace.root(), &workspace.stage_crate(name)) {
+            true => ", including the chapter's rules",
+            false => "",
         };
         format!(
             "{name}/ {start}. Next:\n  \
              make watch MODULE={name}\n      Check it against the {challenge} challenge after every save.\n  \
              edit {name}/src/lib.rs\n      The server.\n\
              {diff}  \
-             make test MODULE={name}\n      Run its {tests}, with a hundred seeds.\n\
+             make test MODULE={name}\n      Check it once{rules}, and run your own tests.\n\
              Its challenge is set in {name}/Cargo.toml.\n"
         )
     }
@@ -179,7 +179,6 @@ impl NewStage<'_> {
             copy(stage, Path::new(WORKLOAD_FILE))?;
         }
         write(&target.join("Cargo.toml"), &self.manifest(root, &original, solution)?)?;
-        write(&target.join(CHALLENGE_TEST), &test(name, &target))?;
         if has_rule_tests(root, &original) {
             copy(&original, Path::new(RULE_TESTS))?;
         }
@@ -194,8 +193,9 @@ impl NewStage<'_> {
     ) -> Result<String, MakeError> {
         let mut manifest = Manifest::read(&root.join(original.manifest()))?;
         let origin = self.from.map(|from| format!(", copied from {from}")).unwrap_or_default();
-        manifest.rename(&original.package, self.name, &format!("Your own stage{origin}."));
+        manifest.rename(&original.package, self.name, &format!("{OWN_DESCRIPTION}{origin}."));
         manifest.remove_benches();
+        manifest.remove_passed();
         // A server needs tokio as soon as it waits for anything.
         manifest.add_dependency("dependencies", "tokio");
         // A solution may add flags to its challenge. Omit those flags if the user chose a different challenge.
@@ -256,26 +256,4 @@ pub fn workload_code(folder: &Path) -> (String, String) {
             format!(".with_workload::<workload::{workload}>()"),
         )
     })
-}
-
-/// The source of the test for the stage in `folder`.
-fn test(name: &str, folder: &Path) -> String {
-    let name = crate_name(name);
-    let (module, with_workload) = workload_code(folder);
-    format!(
-        "//! The stage's challenge in virtual time, with many seeds.
-
-{module}use {name}::Server;
-use workbench::{{Stage, Verdict}};
-
-#[test]
-fn the_challenge_is_met_with_every_seed() {{
-    let stage = Stage::named(env!(\"CARGO_PKG_NAME\")){with_workload};
-    for seed in 0..100 {{
-        let run = stage.simulate::<Server>(&stage.flags, seed);
-        assert_eq!(run.results.verdict, Verdict::Valid, \"{{run}}\");
-    }}
-}}
-"
-    )
 }

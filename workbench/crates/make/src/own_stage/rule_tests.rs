@@ -32,8 +32,7 @@ pub fn has_opted_out(root: &Path, stage: &StageCrate) -> bool {
 }
 
 /// Gives a user's stage the rule tests of a challenge, if it has any, unless the stage has opted out.
-#[doc(hidden)]
-pub fn add_rule_tests(root: &Path, stage: &str, challenge: &str) -> Result<(), MakeError> {
+pub(super) fn add_rule_tests(root: &Path, stage: &str, challenge: &str) -> Result<(), MakeError> {
     let [stage, supplier] = [stage, challenge].map(|name| StageCrate::find(root, name));
     if has_rule_tests(root, &stage) || !has_rule_tests(root, &supplier) {
         return Ok(());

@@ -5,6 +5,7 @@ mod custom_workload;
 mod diff;
 mod flags;
 mod maelstrom;
+mod names;
 mod processes;
 mod puzzles;
 mod runs;
@@ -13,11 +14,13 @@ mod stages;
 use std::process::Command;
 
 pub use self::context::{Builder, Context};
+pub use self::names::notes;
+#[doc(hidden)]
+pub use self::names::stage_meant_by;
+use self::names::with_canonical_names;
 use crate::build::Profile;
 use crate::error::{MakeError, reject};
 use crate::goal::{Goal, Variable};
-use crate::invocation::Invocation;
-use crate::workspace::Workspace;
 
 /// The action that remains after a goal has been checked and its programs have been built.
 #[derive(Debug)]
@@ -54,11 +57,8 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
         Goal::Diff => LastStep::Print(diff::diff(make)?),
         Goal::New => LastStep::Print(stages::new(make)?),
         Goal::Remove => LastStep::Print(stages::remove(make)?),
-        Goal::Test if make.asked.get(Variable::Stage).is_some() => {
-            make.stage().map(|_| LastStep::Nothing)?
-        }
-        Goal::Test
-        | Goal::TestBrowser
+        Goal::Test => check_test(make).map(|()| LastStep::Nothing)?,
+        Goal::TestBrowser
         | Goal::BookServe
         | Goal::BenchSweeps
         | Goal::Fuzz
@@ -67,38 +67,29 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
     })
 }
 
-/// A note for each variable that names a stage of the user, although it may be meant for the tutorial's namesake.
-pub fn notes(asked: &Invocation, workspace: &Workspace) -> Vec<String> {
-    let ambiguous = match asked.goal() {
-        Goal::New => &[Variable::From][..],
-        _ => &[Variable::From, Variable::Challenge],
-    };
-    let note = |&variable: &Variable| {
-        let (name, value) = (variable.name(), asked.get(variable)?);
-        let ours = workspace.shadowed(value)?;
-        Some(format!(
-            "{name}={value} means your own stage. For the tutorial's, write {name}={ours}."
-        ))
-    };
-    ambiguous.iter().filter_map(note).collect()
+/// The part of `make test` that decides whether the stage in `MODULE=` meets its challenge.
+#[doc(hidden)]
+pub fn assess(make: &Context) -> Result<LastStep, MakeError> {
+    let make = &Context { asked: &with_canonical_names(make), ..*make };
+    Ok(LastStep::Start(Box::new(runs::assess(make)?)))
+}
+
+fn check_test(make: &Context) -> Result<(), MakeError> {
+    if make.asked.get(Variable::Stage).is_some() {
+        return runs::check_assessment(make).map(drop);
+    }
+    match Goal::Test.takes().iter().find(|variable| make.asked.get(**variable).is_some()) {
+        Some(variable) => {
+            reject(&format!("{}= applies to a single stage: name it with MODULE=", variable.name()))
+        }
+        None => Ok(()),
+    }
 }
 
 /// A note for a run whose checker comes from another stage.
 #[doc(hidden)]
 pub fn borrowing_note(make: &Context) -> Option<String> {
     custom_workload::note(&Context { asked: &with_canonical_names(make), ..*make })
-}
-
-/// Normalises the stage and challenge names in the command. For example, `book/stages/counter` becomes `counter`.
-fn with_canonical_names(make: &Context) -> Invocation {
-    let mut asked = make.asked.clone();
-    for variable in [Variable::Stage, Variable::From, Variable::Challenge] {
-        let is_new_name = variable == Variable::Stage && asked.goal() == Goal::New;
-        if let Some(typed) = make.asked.get(variable).filter(|_| !is_new_name) {
-            asked = asked.with(variable, &make.workspace.canonical_name(typed));
-        }
-    }
-    asked
 }
 
 fn report(make: &Context) -> Result<Command, MakeError> {

@@ -112,6 +112,24 @@ pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
     Ok(command)
 }
 
+/// The command that decides whether a stage meets its challenge. The stage's simulation does that, and not the
+/// workbench, so that `make test` needs no further build.
+pub(super) fn assess(make: &Context) -> Result<Command, MakeError> {
+    let stage = check_assessment(make)?;
+    let mut command = Command::new(simulation(make, stage, Profile::Dev)?);
+    command.args(["assess", stage, make.challenge()?]).args(seeds(make.asked));
+    command.arg("--").args(last_flags(make, &make.asked.single_run().without(Challenge)));
+    Ok(command)
+}
+
+/// Fails if `make test` can't assess the stage in `MODULE=`. Returns that stage.
+pub(super) fn check_assessment<'a>(make: &'a Context) -> Result<&'a str, MakeError> {
+    let stage = make.stage()?;
+    make.challenge_flags()?;
+    custom_workload::require_in(make, stage, BORROW_OR_COPY)?;
+    Ok(stage)
+}
+
 pub(super) fn compare(make: &Context) -> Result<Command, MakeError> {
     let (stage, flags) = (make.stage()?, make.challenge_flags()?);
     let stages = [make.other_stage()?, stage];

@@ -18,6 +18,8 @@ pub(super) struct Definition {
     pub is_addition: bool,
     /// The baseline stage for `make diff` and `make compare`.
     pub previous: Option<String>,
+    /// Challenges that the stage passed before it moved on, although its current challenge doesn't continue them.
+    pub passed: Vec<String>,
     /// Why the definition is invalid, if it is. The error is deferred until a command needs this definition's flags, so
     /// that other stages keep working.
     pub mistake: Option<String>,

@@ -8,11 +8,14 @@ use toml::de::{DeTable, DeValue};
 
 use super::definition::Definition;
 use super::spelling::typos;
-use super::stage_crate::{CHALLENGE_TEST, StageCrate};
+use super::stage_crate::StageCrate;
 use crate::error::MakeError;
 use crate::toml_path::value_at;
 
 pub(crate) const STAGE_TABLE: &str = "package.metadata.stage";
+
+/// The start of the description that `make new` gives a package.
+pub(crate) const OWN_DESCRIPTION: &str = "Your own stage";
 
 /// Reads a stage's challenge. Returns `None` if the crate is not a stage.
 pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
@@ -27,6 +30,7 @@ pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
     let field = |name: &str| table?.get(name)?.get_ref().as_str();
     let mut stage = Definition::new(name, None);
     stage.previous = field("previous").map(str::to_owned);
+    stage.passed = table.map(passed_challenges).unwrap_or_default();
     match (errors.first(), field("flags").filter(|flags| !flags.trim().is_empty())) {
         (Some(error), _) => {
             stage.mistake = Some(format!("{name}/Cargo.toml: {}", error.to_string().trim_end()))
@@ -47,14 +51,26 @@ pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
     Some(stage)
 }
 
+fn passed_challenges(table: &DeValue) -> Vec<String> {
+    let Some(list) = table.get("passed").and_then(|list| list.get_ref().as_array()) else {
+        return vec![];
+    };
+    list.iter().filter_map(|name| name.get_ref().as_str()).map(str::to_owned).collect()
+}
+
 /// Whether a top-level folder called `name` holds a stage that `make new` created, and that chooses its own challenge.
 pub(super) fn has_own_challenge(root: &Path, name: &str) -> bool {
     let stage = StageCrate::top_level(name);
-    root.join(&stage.folder).join(CHALLENGE_TEST).is_file()
-        && fs::read_to_string(root.join(stage.manifest())).is_ok_and(|text| {
-            let (manifest, _) = DeTable::parse_recoverable(&text);
-            value_at(manifest.get_ref(), &format!("{STAGE_TABLE}.flags")).is_some()
-        })
+    let Ok(text) = fs::read_to_string(root.join(stage.manifest())) else { return false };
+    let (manifest, _) = DeTable::parse_recoverable(&text);
+    let manifest = manifest.get_ref();
+
+    // Earlier versions of `make new` also wrote this test, which identifies a stage whose description was edited.
+    let description =
+        value_at(manifest, "package.description").and_then(|text| text.get_ref().as_str());
+    let is_own = description.is_some_and(|text| text.starts_with(OWN_DESCRIPTION))
+        || root.join(&stage.folder).join("tests/challenge.rs").is_file();
+    is_own && value_at(manifest, &format!("{STAGE_TABLE}.flags")).is_some()
 }
 
 /// An error for a misspelt key, which the workbench would otherwise ignore.

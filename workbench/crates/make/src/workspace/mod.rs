@@ -19,13 +19,13 @@ use self::lines::TARGETS;
 pub use self::lines::challenges_file;
 pub(crate) use self::lines::remove_lines;
 pub use self::manifest::set_challenge;
-pub(crate) use self::manifest::{CHALLENGE_COMMENT, STAGE_TABLE, challenge_comment};
+pub(crate) use self::manifest::{
+    CHALLENGE_COMMENT, OWN_DESCRIPTION, STAGE_TABLE, challenge_comment,
+};
 pub use self::solution::Solution;
 use self::stage_crate::BOOK_STAGES;
 pub use self::stage_crate::StageCrate;
-pub(crate) use self::stage_crate::{
-    CHALLENGE_TEST, PACKAGE_PREFIX, STARTER, WORKLOAD_FILE, declared_package,
-};
+pub(crate) use self::stage_crate::{PACKAGE_PREFIX, STARTER, WORKLOAD_FILE, declared_package};
 use crate::error::{MakeError, one_of, reject};
 
 /// The challenges and stages of a clone of the tutorial.
@@ -309,6 +309,27 @@ impl Workspace {
         let challenges = self.challenges().unwrap_or_default();
         let first = challenges.into_iter().find(|challenge| challenge.workload() == workload)?;
         self.stage_crate(&first.name).may_define(&self.root, workload).then_some(first.name)
+    }
+
+    /// A challenge, followed by the challenges that it extends with `$(…)`, down to one of the tutorial's, or one that
+    /// spells out its flags. If `mine` has the flags `$(echo) --rate 5`, the result is `mine` and `echo`.
+    #[doc(hidden)]
+    pub fn lineage<'a>(&'a self, name: &'a str) -> Vec<&'a str> {
+        let mut lineage = vec![name];
+        let mut current = name;
+        while let Some(definition) = self.find(current).filter(|one| one.is_own())
+            && let Some(base) = definition.references.first()
+            && !lineage.contains(&base.as_str())
+        {
+            lineage.push(base);
+            current = base;
+        }
+        lineage
+    }
+
+    /// The challenges that a stage's `Cargo.toml` lists as `passed`.
+    pub(crate) fn passed_by(&self, stage: &str) -> &[String] {
+        self.find(stage).map_or(&[], |stage| &stage.passed)
     }
 
     /// Resolves an alias. For example, if the stage `mine` has only the flags `$(echo)`, then `mine` becomes `echo`.

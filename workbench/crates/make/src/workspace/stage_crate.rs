@@ -30,9 +30,6 @@ const STARTER_FOLDER: &str = "workbench/starter";
 /// The file in which a stage may define its own workload. It is outside `src/`, because a node doesn't need it.
 pub(crate) const WORKLOAD_FILE: &str = "workload.rs";
 
-/// The test that `make new` writes. The tutorial's stages have no such file.
-pub(crate) const CHALLENGE_TEST: &str = "tests/challenge.rs";
-
 /// The crate of a stage.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]

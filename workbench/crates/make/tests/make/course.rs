@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use workbench_make::course::Course;
-use workbench_make::own_stage::NewStage;
+use workbench_make::course::{Course, StepStatus};
+use workbench_make::own_stage::{NewStage, move_on, outdated_checker};
 use workbench_make::{Goal, Invocation, Variable, Workspace};
 
 use crate::folder::{Folder, assert_contains, repository};
@@ -31,6 +31,17 @@ fn create(workspace: &Workspace, command: &str) -> String {
     NewStage { name, from, challenge }.create(workspace).unwrap()
 }
 
+/// The stage that counts for a step, and its current challenge if it has moved on.
+fn status(folder: &Folder, challenge: &str) -> String {
+    let workspace = folder.workspace();
+    let course = Course::read(&workspace).unwrap();
+    match course.status(course.step(challenge).unwrap()) {
+        StepStatus::Faced(stage) => stage.to_owned(),
+        StepStatus::MovedOn { stage, challenge } => format!("{stage} at {challenge}"),
+        _ => "not started".to_owned(),
+    }
+}
+
 #[test]
 fn a_reader_who_follows_the_suggestions_types_the_commands_of_each_chapter() {
     let folder = tutorial();
@@ -40,7 +51,8 @@ fn a_reader_who_follows_the_suggestions_types_the_commands_of_each_chapter() {
     for step in whole.steps() {
         let workspace = folder.workspace();
         let course = Course::read(&workspace).unwrap();
-        let of_progress = course.command(course.first_open(&met).unwrap(), None);
+        assert_eq!(course.status(step), StepStatus::NotStarted, "{}", step.challenge);
+        let of_progress = course.command(step, None);
         if let Some(&(stage, challenge)) = met.last() {
             let of_watch =
                 course.command(course.after(challenge).unwrap(), Some((stage, challenge)));
@@ -54,10 +66,13 @@ fn a_reader_who_follows_the_suggestions_types_the_commands_of_each_chapter() {
         assert_contains(turn, &format!("make watch MODULE={}", step.stage));
         if of_progress.goal() == Goal::New {
             assert_contains(&create(&workspace, &of_progress.to_string()), &step.chapter);
+        } else {
+            assert!(course.is_later_step_for(&step.stage, &step.challenge));
+            move_on(&workspace, &step.stage, &step.challenge, None).unwrap();
         }
+        assert_eq!(status(&folder, &step.challenge), step.stage);
         met.push((&step.stage, &step.challenge));
     }
-    assert!(Course::read(&folder.workspace()).unwrap().first_open(&met).is_none());
 }
 
 #[test]
@@ -90,20 +105,98 @@ fn a_step_continues_the_right_server_whatever_its_name() {
     new("make new MODULE=first FROM=raft-election");
     assert_contains(&next(None), "FROM=first");
     new("make new MODULE=second FROM=raft-election");
-    assert_contains(&next(Some(("first", "raft-election"))), "FROM=first");
-    assert_contains(&new("make new MODULE=empty CHALLENGE=raft-replication"), "FROM=second");
+    assert_contains(&next(Some(("second", "raft-election"))), "FROM=second");
+    assert_contains(&new("make new MODULE=empty CHALLENGE=raft-replication"), "FROM=first");
     assert_eq!(next(None), "make watch MODULE=empty");
 }
 
 #[test]
-fn an_earlier_stage_that_happens_to_pass_skips_no_chapter() {
-    let folder = Folder::new();
-    folder.write("book/course.toml", "echo = {}\nsecond-stage = {}\n");
-    folder.write("mine/Cargo.toml", "[package.metadata.stage]\nflags = '$(echo)'\n");
+fn a_stage_counts_for_its_step_and_for_those_that_it_continues() {
+    let folder = tutorial();
+    create(&folder.workspace(), "make new MODULE=mine FROM=broadcast-3e");
+    assert_eq!(status(&folder, "broadcast-3a"), "mine at broadcast-3e");
+    assert_eq!(status(&folder, "broadcast-3d"), "mine at broadcast-3e");
+    assert_eq!(status(&folder, "broadcast-3e"), "mine");
+    assert_eq!(status(&folder, "broadcast-overload"), "not started");
+    assert_eq!(status(&folder, "echo"), "not started");
+
+    create(&folder.workspace(), "make new MODULE=a-copy FROM=broadcast-3d");
+    assert_eq!(status(&folder, "broadcast-3d"), "a-copy");
+    create(&folder.workspace(), "make new MODULE=my-tree FROM=a-copy");
+    assert_eq!(status(&folder, "broadcast-3d"), "my-tree", "it has the chapter's name");
+}
+
+#[test]
+fn enter_keeps_the_credit_for_a_step_that_the_next_does_not_continue() {
+    let folder = tutorial();
+    create(&folder.workspace(), "make new MODULE=mine FROM=broadcast-3e");
+    let note = move_on(&folder.workspace(), "mine", "broadcast-overload", Some("broadcast-3e"));
+    assert_contains(&note.unwrap().unwrap(), "Edited mine/Cargo.toml");
+    assert_eq!(status(&folder, "broadcast-3d"), "mine at broadcast-overload");
+
+    create(&folder.workspace(), "make new MODULE=copy FROM=mine");
+    assert!(!folder.read("copy/Cargo.toml").contains("passed"));
+}
+
+#[test]
+fn an_exercise_or_a_challenge_of_its_own_completes_no_step() {
+    let folder = tutorial();
+    for command in [
+        "make new MODULE=random-ids FROM=unique-ids",
+        "make new MODULE=my-remembering-log FROM=kafka-5b",
+        "make new MODULE=lossy-counter FROM=lossy-counter",
+        "make new MODULE=my-queue FROM=lock",
+    ] {
+        create(&folder.workspace(), command);
+    }
+    let manifest = folder.read("my-queue/Cargo.toml");
+    folder.write("my-queue/Cargo.toml", &manifest.replace("$(lock)", "-w queue"));
+    for challenge in ["unique-ids", "kafka-5a", "kafka-5b", "counter", "lock"] {
+        assert_eq!(status(&folder, challenge), "not started");
+    }
+}
+
+#[test]
+fn only_a_later_step_of_the_same_stage_changes_its_challenge() {
+    let folder = tutorial();
+    create(&folder.workspace(), "make new MODULE=mine FROM=broadcast-3b");
     let workspace = folder.workspace();
     let course = Course::read(&workspace).unwrap();
-    let open = course.first_open(&[("mine", "echo"), ("mine", "second-stage")]);
-    assert_eq!(open.unwrap().challenge, "second-stage");
+    assert!(course.is_later_step_for("mine", "broadcast-3c"));
+    for experiment in ["broadcast-3a", "broadcast-3b", "broadcast-3d", "mine"] {
+        assert!(!course.is_later_step_for("mine", experiment), "{experiment}");
+    }
+}
+
+#[test]
+fn a_chapters_name_means_the_stage_that_was_kept_with_enter() {
+    let folder = tutorial();
+    create(&folder.workspace(), "make new MODULE=my-backup-async FROM=backup-sync");
+    let copied = folder.does("make new MODULE=next FROM=my-backup-sync CHALLENGE=backup-views");
+    assert_contains(&copied, "starts as a copy of my-backup-async");
+    assert_contains(&folder.rejects("make remove MODULE=my-backup-sync"), "my-backup-sync");
+    assert!(folder.path("my-backup-async").exists());
+}
+
+#[test]
+fn a_copy_of_a_checker_is_outdated_once_its_original_changes() {
+    let folder = tutorial();
+    create(&folder.workspace(), "make new MODULE=teacher FROM=lock");
+    let manifest = folder.read("teacher/Cargo.toml");
+    folder.write("teacher/Cargo.toml", &manifest.replace("$(lock)", "-w lock --rate 5"));
+    create(&folder.workspace(), "make new MODULE=student CHALLENGE=teacher");
+    let outdated = |stage| outdated_checker(&folder.workspace(), stage, stage);
+
+    let checker = folder.read("teacher/workload.rs");
+    folder.write("student/workload.rs", &checker.replace('\n', "\r\n"));
+    assert!(outdated("student").is_none());
+
+    folder.write("teacher/workload.rs", &format!("{checker}const STRICTER: bool = true;\n"));
+    assert!(outdated("teacher").is_none());
+    assert_contains(
+        &outdated("student").unwrap().to_string(),
+        "cp teacher/workload.rs student/workload.rs",
+    );
 }
 
 #[test]

@@ -62,6 +62,13 @@ impl Folder {
         folder
     }
 
+    /// Puts a recorder where the fake cargo claims to have built a package's simulation, and returns its path.
+    pub fn simulation(&self, package: &str) -> String {
+        let path = format!("target/debug/simulate-{package}");
+        self.program(&path, RECORDER);
+        path
+    }
+
     pub fn workspace(&self) -> Workspace {
         Workspace::read(self.folder.path()).expect("a workspace")
     }

@@ -188,6 +188,8 @@ fn a_stray_word_is_rejected_before_the_run_starts() {
 #[test]
 fn variables_reach_the_calls_of_cargo() {
     let folder = Folder::with_makefile();
+    folder.write("echo/tests/protocol.rs", "");
+    folder.simulation("echo");
     for (typed, call) in [
         ("run MODULE=echo CARGO='cargo +nightly'", "+nightly build "),
         ("test MODULE=echo CARGO='cargo +nightly'", "+nightly test "),
@@ -327,10 +329,12 @@ fn soak_sweeps_the_last_stage_with_network_faults_whatever_the_environment_says(
     folder.stage("mine", "$(echo)");
     let simulation = "target/debug/simulate-second-stage";
     folder.program(simulation, RECORDER);
+    folder.program("bin/python3", RECORDER);
     folder
         .shell("WORKLOAD=echo SCENARIO=cut.toml SEED=7 FLAGS=--strict SEEDS=5 make soak")
         .succeeds();
     assert_contains(&folder.called("bin/cargo").expect("calls"), " -- --ignored");
+    assert_contains(&folder.called("bin/python3").expect("a call"), "follow_book.py");
     let call = folder.called(simulation).expect("a sweep");
     assert!(call.starts_with("sweep --seeds 5 -w broadcast --rate 10 "), "{call}");
     assert_contains(&call, "\" --loss 0.2 --duplicate 0.2 --latency 50 --latency-dist exponential");
@@ -343,7 +347,8 @@ fn soak_sweeps_the_last_stage_with_network_faults_whatever_the_environment_says(
 #[test]
 fn soak_selects_every_package_that_has_an_ignored_test() {
     let folder = Folder::with_makefile();
-    folder.program("target/debug/simulate-second-stage", RECORDER);
+    folder.simulation("second-stage");
+    folder.program("bin/python3", RECORDER);
     folder.shell("make soak SEEDS=5").succeeds();
     let calls = folder.called("bin/cargo").expect("calls");
     let sources = "common workbench book/stages book/tools";

@@ -19,7 +19,9 @@ fn a_renamed_folder_is_built_as_the_package_that_it_contains() {
     for (stage, package) in [("earlier", "first"), ("first", "second")] {
         let started = folder.does(&format!("make simulate MODULE={stage}"));
         assert!(started.starts_with(&format!("built/simulate-{package} ")), "{started}");
+        let simulation = folder.simulation(package);
         folder.shell(&format!("make test MODULE={stage}")).succeeds();
+        assert_contains(&folder.called(&simulation).expect("a call"), &format!("assess {stage} "));
         assert_contains(
             &folder.called("bin/cargo").expect("a call"),
             &format!("--package {package} "),
@@ -42,7 +44,7 @@ fn a_copied_folder_gets_a_package_name_of_its_own() {
         assert_contains(&started, &format!("-w echo --node-count 1 --bin target/debug/{copy} "));
     }
     assert_eq!(folder.read("my-echo/src/main.rs"), "use my_echo::Server;\n");
-    assert_contains(&folder.read("attempt/tests/challenge.rs"), "use attempt::Server;");
+    assert_eq!(folder.read("attempt/src/main.rs"), "use attempt::Server;\n");
     assert_eq!(folder.read("first/Cargo.toml"), original);
 
     let printed = folder.shell("cp -r first first.old && make run MODULE=first").succeeds();

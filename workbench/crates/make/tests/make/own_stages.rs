@@ -111,8 +111,6 @@ fn a_new_stage_is_a_renamed_server_with_a_test_of_its_challenge() {
     for source in ["src/main.rs", "examples/simulate.rs"] {
         assert_eq!(folder.read(&format!("my-stage/{source}")), renamed);
     }
-    let test = folder.read("my-stage/tests/challenge.rs");
-    assert_contains(&test, "use my_stage::Server;");
     let manifest = MANIFEST
         .replace("\"echo\"", "\"my-stage\"")
         .replace("simulate-echo", "simulate-my-stage")
@@ -123,16 +121,8 @@ fn a_new_stage_is_a_renamed_server_with_a_test_of_its_challenge() {
     assert_eq!(folder.read("my-stage/Cargo.toml"), manifest);
     let files: Vec<String> = folder.listing();
     let files: Vec<&str> = files.iter().filter_map(|path| path.strip_prefix("my-stage/")).collect();
-    let expected = [
-        "Cargo.toml",
-        "examples",
-        "examples/simulate.rs",
-        "src",
-        "src/lib.rs",
-        "src/main.rs",
-        "tests",
-        "tests/challenge.rs",
-    ];
+    let expected =
+        ["Cargo.toml", "examples", "examples/simulate.rs", "src", "src/lib.rs", "src/main.rs"];
     assert_eq!(files, expected, "no test and no benchmark of echo");
     let challenges = folder.read("workbench/challenges.mk");
     assert!(

@@ -12,7 +12,12 @@ const PACKAGES: [(&str, &str, &str, &str); 6] = [
     ("book/tools/runs", "book-runs", "echo", ""),
 ];
 
-/// A committed workspace with the reader's stage `mine`. Its cargo records every call except `cargo tree`, which is real.
+const SIMULATION: &str = "target/debug/simulate-mine";
+
+/// The call that runs a reader's own tests. The assessment runs the rule tests.
+const OWN_TESTS: &str = "mine --tests -- --exact --skip no_rule_is_broken;";
+
+/// A committed workspace with the reader's stage `mine`. Its cargo records the calls that run tests. `cargo tree` is real.
 fn workspace() -> Folder {
     let folder = Folder::with_makefile();
     folder.line("mine = $(echo)");
@@ -31,10 +36,12 @@ fn workspace() -> Folder {
     folder.write("Cargo.toml", &format!("[workspace]\nresolver = '3'\nmembers = {members:?}\n"));
     let cargo = format!(
         "#!/bin/sh\n[ \"$1\" != tree ] || exec '{}' \"$@\"\n\
+         [ \"$1\" != rustc ] || {{ echo '\"executable\":\"target/debug/x\"'; exit ${{BUILD:-0}}; }}\n\
          echo \"$*;\" >>\"$0.args\"\ncase $* in *unoptimised*) exit ${{FAIL:-0}};; esac\n",
         env!("CARGO")
     );
     folder.program("bin/cargo", &cargo);
+    folder.simulation("mine");
     folder.write(".gitignore", "/bin\n/cargo-home\n/target\n/Cargo.lock\n");
     folder.shell("git init -q -b main && git add . && git commit -q -m Start").succeeds();
     folder
@@ -51,12 +58,74 @@ fn calls(folder: &Folder) -> String {
 fn make_test_runs_the_top_level_stages_and_then_each_readers_stage() {
     let folder = workspace();
     folder.book_stage("later", "-w echo", "echo");
-    assert_contains(&folder.shell("make test").succeeds(), "\n  passed  your stage mine\n");
+    assert_contains(&folder.shell("make test").succeeds(), "\n  passed   the challenge of mine\n");
     let calls_of_all = calls(&folder);
     assert_contains(&calls_of_all, "; verdict-tests echo second-stage --test all ");
-    assert!(calls_of_all.ends_with("; mine --lib --test *;"), "{calls_of_all}");
+    assert!(calls_of_all.ends_with(&format!("; {OWN_TESTS}")), "{calls_of_all}");
     folder.shell("make test MODULE=mine").succeeds();
-    assert_eq!(calls(&folder), "mine --lib --test *;");
+    assert_eq!(calls(&folder), OWN_TESTS);
+}
+
+#[test]
+fn make_test_fails_exactly_if_the_assessment_or_a_test_of_the_reader_does() {
+    let folder = workspace();
+    assert_contains(
+        &folder.shell("BUILD=101 make test MODULE=mine").fails(),
+        "mine does not compile",
+    );
+
+    folder.program(SIMULATION, "#!/bin/sh\nexit 1\n");
+    for command in ["make test", "make test MODULE=mine"] {
+        let summary = "  passed   the tests of mine\n  FAILED   the challenge of mine\n";
+        assert_contains(&folder.shell(command).fails(), summary);
+    }
+
+    folder.simulation("mine");
+    folder.program("bin/cargo", &folder.read("bin/cargo").replace("*unoptimised*", "*mine*"));
+    let summary = "  FAILED   the tests of mine\n  passed   the challenge of mine\n";
+    assert_contains(&folder.shell("FAIL=101 make test MODULE=mine").fails(), summary);
+}
+
+#[test]
+fn a_stage_with_only_rule_tests_is_assessed_without_building_other_tests() {
+    let folder = workspace();
+    folder.shell("rm -r mine/tests/all").succeeds();
+    folder.write("mine/tests/rules.rs", "#[test]\nfn no_rule_is_broken() {}\n");
+    folder.shell("make test MODULE=mine").succeeds();
+    assert_eq!(calls(&folder), "");
+
+    for file in ["mine/src/lib.rs", "mine/tests/rules.rs", "mine/tests/challenge.rs"] {
+        folder.shell(&format!("git checkout mine/src && echo '#[test]' >>{file}")).succeeds();
+        folder.shell("make test MODULE=mine").succeeds();
+        assert_eq!(calls(&folder), OWN_TESTS, "{file}");
+        folder.write("mine/tests/rules.rs", "#[test]\n");
+    }
+}
+
+#[test]
+fn a_teacher_can_choose_the_challenge_the_seeds_and_flags_of_one_stage() {
+    let folder = workspace();
+    folder
+        .shell("make test MODULE=mine/ CHALLENGE=echo SEED=7 SEEDS=5 FLAGS=--no-services")
+        .succeeds();
+    assert_eq!(
+        folder.called(SIMULATION).unwrap(),
+        "assess mine echo --seeds 5 -- --reproduce-with make simulate MODULE=mine FLAGS=\"--no-services\" DRAW=yes \
+         --seed 7 --no-services"
+    );
+
+    assert_contains(&folder.shell("make test SEED=7").fails(), "name it with MODULE=");
+    folder.shell("SEED=7 FLAGS=--strict make test").succeeds();
+    assert!(folder.called(SIMULATION).unwrap().ends_with("MODULE=mine DRAW=yes"));
+}
+
+#[test]
+fn a_server_that_is_wrong_on_purpose_does_not_fail_make_test() {
+    let folder = workspace();
+    folder.write("book/solutions/index.toml", "mine = { challenge = 'echo', wrong = true }\n");
+    assert_contains(&folder.shell("make test").succeeds(), "  skipped  the challenge of mine, ");
+    assert_eq!(folder.called(SIMULATION), None);
+    assert!(calls(&folder).ends_with(OWN_TESTS));
 }
 
 #[test]
@@ -81,7 +150,7 @@ fn make_test_all_omits_readers_stages_and_builds_unit_tests_only_for_stages_that
 fn a_failure_fails_the_goal_and_the_other_tests_still_run() {
     let folder = workspace();
     let text = folder.shell("FAIL=101 make test").fails();
-    assert_contains(&text, "\n  FAILED  common\n  passed  the top-level stages");
+    assert_contains(&text, "\n  FAILED   common\n  passed   the top-level stages");
     assert_contains(&folder.shell("FAIL=101 make test-all").fails(), "Error 101");
     assert!(calls(&folder).ends_with(" --doc;"));
 }

@@ -1,5 +1,5 @@
-//! After a change, `watch` runs a *sweep*: a test with many seeds. This module tracks the sweep's progress. When a run
-//! fails, `watch` pauses the sweep to *explain* the failure, which means shrinking and reporting it.
+//! The runs of an assessment's sweep so far. The sweep stops at a failure. `watch` then *explains* that failure, which
+//! means shrinking and reporting it, and resumes the sweep to count the others.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

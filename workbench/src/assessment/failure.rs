@@ -1,0 +1,87 @@
+//! Why a server doesn't meet its challenge, and the words for that.
+
+use world::text::{counted, wrap};
+
+use crate::checkpoint::Checkpoint;
+use crate::output::seed_outcome::SeedOutcome;
+
+pub enum Failure {
+    /// The program that executes the runs exited early. `part` is a sentence's subject, such as `The sweep`.
+    Unfinished {
+        part: String,
+        output: String,
+    },
+    Checkpoint(Box<MissedCheckpoint>),
+    /// A run of the sweep isn't valid.
+    Seed(Box<SeedOutcome>),
+    /// The machine was too busy to judge some runs of real processes.
+    Overloaded {
+        spoiled: u64,
+        seeds: u64,
+    },
+    /// All runs are valid, but they have shown too little. The text says what is missing.
+    NoEvidence(String),
+    RuleTestsDoNotCompile(String),
+    /// The output of the rule test that fails.
+    BrokenRule(String),
+}
+
+pub struct MissedCheckpoint {
+    /// Such as `Checkpoint 2 of 3 (a restart)`.
+    pub title: String,
+    pub checkpoint: Checkpoint,
+    /// The first of its runs that isn't valid.
+    pub outcome: SeedOutcome,
+}
+
+impl Failure {
+    /// What went wrong, in a sentence or two.
+    pub fn headline(&self) -> String {
+        match self {
+            Failure::Unfinished { part, .. } => format!("{part} did not finish."),
+            Failure::Checkpoint(missed) => {
+                format!("{} is not reached. {}", missed.title, missed.outcome.headline())
+            }
+            Failure::Seed(outcome) => outcome.headline(),
+            Failure::Overloaded { spoiled, seeds } => format!(
+                "No run failed, but the machine was too busy to judge {spoiled} of {}.",
+                counted(*seeds, "seed")
+            ),
+            Failure::NoEvidence(why) => format!("{why}."),
+            Failure::RuleTestsDoNotCompile(_) => {
+                "All runs are valid, but the rule tests do not compile.".to_owned()
+            }
+            Failure::BrokenRule(_) => "All runs are valid, but a rule test fails.".to_owned(),
+        }
+    }
+
+    /// The lines that follow the headline.
+    pub fn details(&self) -> String {
+        match self {
+            Failure::Unfinished { output, .. }
+            | Failure::RuleTestsDoNotCompile(output)
+            | Failure::BrokenRule(output) => format!("{}\n", output.trim_end()),
+            Failure::Checkpoint(missed) => {
+                wrap("", "", &missed.checkpoint.description) + &finding(&missed.outcome)
+            }
+            Failure::Seed(outcome) => finding(outcome),
+            Failure::Overloaded { .. } => {
+                "Close other programs, then save or rebuild the node to sweep again.\n".to_owned()
+            }
+            Failure::NoEvidence(_) => {
+                "A pass needs evidence: the nodes must answer requests whenever the faults allow it.\n"
+                    .to_owned()
+            }
+        }
+    }
+}
+
+/// A line with the name under which the book lists a run's failure, unless the run's headline has that name.
+fn finding(outcome: &SeedOutcome) -> String {
+    match &outcome.failure {
+        Some(name) if outcome.verdict.is_some() && outcome.details().is_some() => {
+            format!("Finding: {name}\n")
+        }
+        _ => String::new(),
+    }
+}

@@ -1,0 +1,138 @@
+//! Assesses a server inside a test, for projects that have no Makefile.
+
+use std::ops::ControlFlow;
+use std::pin::pin;
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+use common::Handler;
+use runner::cluster::tasks::Program;
+use workbench_make::workspace::FlagsFor;
+use world::error::Error;
+use world::plan::scenario::ScenarioFile;
+use world::text::quoted;
+
+use super::{
+    Assessor, Assignment, Candidate, Progress, RuleTests, Subject, SweepEnd, default_seeds,
+};
+use crate::challenge::{Catalogue, challenge_of};
+use crate::options::Options;
+use crate::options::words::values;
+use crate::output::seed_outcome::SeedOutcome;
+use crate::simulation::stage::Stage;
+use crate::sweep::{Next, Sweep};
+
+impl Stage {
+    /// Creates a stage for one of the tutorial's challenges, such as `broadcast-3c`. This works in any project.
+    ///
+    /// Panics if there is no such challenge.
+    pub fn with_challenge(name: &str, challenge: &str) -> Stage {
+        let flags = flags_of(challenge).unwrap_or_else(|error| panic!("{error}"));
+        Stage::with_flags(name, &flags)
+    }
+
+    /// Tests servers of type `H` as `make test` does: with the challenge's checkpoints, and then a sweep that includes its
+    /// races. Rule tests are a test program of their own, so they aren't included.
+    ///
+    /// Panics if the server fails. The message names the finding, the seed, and the command that explains the run.
+    pub fn assert_meets_challenge<H: Handler>(&self) {
+        match assess(self, Program::of::<H>()) {
+            Ok(Ok(report)) => eprint!("{report}"),
+            Ok(Err(report)) => panic!("{report}"),
+            Err(error) => panic!("{error}"),
+        }
+    }
+}
+
+fn flags_of(challenge: &str) -> Result<String, Error> {
+    let catalogue = Catalogue::open()?;
+    // This rejects an unknown name, and suggests others.
+    catalogue.flags(challenge, FlagsFor::Maelstrom)?;
+    let found = catalogue.challenges()?.into_iter().find(|one| one.name == challenge);
+    Ok(found.map(|found| found.flags).unwrap_or_default())
+}
+
+/// Returns the report of a pass, or else of a failure.
+fn assess(stage: &Stage, program: Program) -> Result<Result<String, String>, Error> {
+    let requirements = &assignment(stage)?.requirements()?;
+    let candidate = &InProcess { name: &stage.name, program };
+    let seeds = default_seeds(&requirements.flags);
+    let assessor = Assessor { requirements, seeds, candidate, progress: &Silent };
+
+    let assessment = now(assessor.assess())?;
+    let report = now(assessor.report(&assessment))?;
+    Ok(if assessment.result.is_ok() { Ok(report) } else { Err(report) })
+}
+
+/// Divides a stage's flags into one of the tutorial's challenges, if they start with one, and the rest.
+fn assignment(stage: &Stage) -> Result<Assignment, Error> {
+    let challenges = Catalogue::open()?.challenges()?;
+    let listed = challenge_of(&challenges, &stage.flags);
+    let flags = match listed {
+        Some(listed) => stage.flags[listed.flags.len()..].to_owned(),
+        None => format!("--draw {}", stage.flags),
+    };
+    Ok(Assignment {
+        subject: Subject::Server(stage.name.clone()),
+        challenge: listed.map(|listed| listed.name.clone()),
+        flags: flags.split_whitespace().map(str::to_owned).collect(),
+        draws: true,
+    })
+}
+
+/// Completes a future that never waits. It needs no runtime, so it also works inside a `#[tokio::test]`.
+fn now<T>(future: impl Future<Output = T>) -> T {
+    match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
+        Poll::Ready(output) => output,
+        Poll::Pending => unreachable!("a sweep in this process blocks instead of waiting"),
+    }
+}
+
+struct InProcess<'a> {
+    name: &'a str,
+    program: Program,
+}
+
+impl Candidate for InProcess<'_> {
+    async fn sweep(
+        &self,
+        flags: &[String],
+        first: u64,
+        count: u64,
+        mut each: impl FnMut(SeedOutcome) -> ControlFlow<()>,
+    ) -> Result<SweepEnd, Error> {
+        let seeds = first..first.saturating_add(count);
+        let mut sweep = Sweep::start(&self.program, &parse(flags)?, seeds)?.in_order(first);
+        while let Next::Outcome(outcome) = sweep.next(Duration::MAX) {
+            if each(outcome).is_break() {
+                break;
+            }
+        }
+        Ok(Ok(()))
+    }
+
+    async fn test_rules(&self, _challenge: &str) -> Result<RuleTests, Error> {
+        Ok(RuleTests::Absent)
+    }
+
+    fn test_command(&self, flags: &[&str]) -> String {
+        let flags: Vec<String> = flags.iter().map(quoted).collect();
+        format!("cargo run --example simulate-{} -- test {}", self.name, flags.join(" "))
+    }
+}
+
+fn parse(flags: &[String]) -> Result<Options, Error> {
+    let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
+    if let Some(path) = values(&flags, &["--scenario"]).pop() {
+        return Options::of_scenario(ScenarioFile::open(path.as_ref())?);
+    }
+    let options = Options::parse(flags).map_err(|error| Error::Asked(error.to_string()))?;
+    options.check()?;
+    Ok(options)
+}
+
+struct Silent;
+
+impl Progress for Silent {
+    fn doing(&self, _what: &str) {}
+}

@@ -1,0 +1,88 @@
+//! The hidden `assess` command of a stage's simulation, with which `make test` decides whether the stage meets its challenge.
+
+use std::env;
+
+use clap::Args;
+use runner::console::{Terminal, print};
+use world::checker::Verdict;
+use world::error::Error;
+use world::numbers::whole;
+
+use super::exit::usage_status;
+use super::status_line::StatusLine;
+use super::subprocess::runtime::until_ctrl_c;
+use super::subprocess::stage_program::StageProgram;
+use crate::assessment::{Assessor, Assignment, Progress, Subject, default_seeds};
+use crate::options::Options;
+
+/// Runs a challenge's checkpoints, sweep and rule tests, until one fails
+#[derive(Args)]
+pub(super) struct AssessArguments {
+    /// The name of this program's stage
+    stage: String,
+
+    /// The name of the challenge
+    #[arg(value_name = "CHALLENGE")]
+    against: String,
+
+    /// How many seeds the stage must pass [default: 100, or 1000 for a challenge with --churn]
+    #[arg(long, value_name = "NUMBER", value_parser = whole(1..=u64::MAX))]
+    seeds: Option<u64>,
+
+    /// Flags to add to the challenge's flags
+    #[arg(last = true)]
+    flags: Vec<String>,
+}
+
+impl AssessArguments {
+    /// Prints the result. The exit status is that of a valid run if the stage passes, and otherwise of an invalid one.
+    pub fn run(self, terminal: Terminal) -> Result<u8, Error> {
+        let AssessArguments { stage, against, seeds, flags } = self;
+        let subject = Subject::Stage(stage.clone());
+        let assignment = Assignment { subject, challenge: Some(against), flags, draws: true };
+        let requirements = &assignment.requirements()?;
+        match Options::parse(requirements.flags.iter().map(String::as_str)) {
+            Ok(options) => check(&options)?,
+            Err(error) => return Ok(usage_status(&error)),
+        }
+
+        // As in `watch`, the runs get a process of their own, which a server can hang or abort.
+        let this_program = env::current_exe()
+            .map_err(|source| Error::System { doing: "find the simulation".into(), source })?;
+        let candidate = &StageProgram::of(stage.clone(), Some(this_program), terminal);
+        let seeds = seeds.unwrap_or_else(|| default_seeds(&requirements.flags));
+
+        let (has_passed, report) = until_ctrl_c(async {
+            let progress = &StageStatus { stage: &stage, line: &StatusLine::new() };
+            let assessor = Assessor { requirements, seeds, candidate, progress };
+            let assessment = assessor.assess().await?;
+            Ok((assessment.result.is_ok(), assessor.report(&assessment).await?))
+        })?;
+        print(&report)?;
+        Ok(if has_passed { Verdict::Valid } else { Verdict::Invalid }.exit_status())
+    }
+}
+
+/// Fails if a flag has no effect on an assessment.
+fn check(options: &Options) -> Result<(), Error> {
+    options.check()?;
+    options.check_sweep()?;
+    if options.store.as_os_str() != "store" {
+        return Err(Error::Asked(
+            "--store has no effect here, because no run is stored. Remove the flag".into(),
+        ));
+    }
+    Ok(())
+}
+
+/// Shows the progress of a stage's assessment on a status line.
+pub(super) struct StageStatus<'a> {
+    pub stage: &'a str,
+    pub line: &'a StatusLine,
+}
+
+impl Progress for StageStatus<'_> {
+    fn doing(&self, what: &str) {
+        self.line.set(format!("{}: {what}", self.stage));
+    }
+}

@@ -1,0 +1,198 @@
+//! `watch`, `progress` and the `assess` command behind `make test` agree on whether a stage meets its challenge.
+
+use std::fs;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use crate::command;
+use crate::harness::{Finished, Launcher};
+use crate::watch::{Watch, in_workspace, launcher, write_rule_tests};
+
+crate::tests![
+    the_commands_agree_on_a_stage_that_meets_its_challenge,
+    the_commands_agree_on_a_stage_that_fails_only_a_race,
+    the_commands_agree_on_a_stage_that_fails_only_a_checkpoint,
+    the_commands_agree_on_a_stage_that_fails_only_a_rule_test,
+    no_command_says_meets_if_added_flags_turn_checks_off,
+    deleting_the_rule_tests_also_turns_off_the_checkpoints,
+    a_chapters_watch_command_gives_the_stage_its_challenge,
+    progress_shows_the_course_and_the_next_chapter,
+    progress_reports_a_stage_that_does_not_compile,
+];
+
+/// The stage's server. It forwards each value once, so it fails exactly if there is a partition.
+const SERVER: &str = "forwards";
+
+/// What each command says about the stage.
+struct Answers {
+    watch: String,
+    test: Finished,
+    progress: String,
+}
+
+impl Answers {
+    /// Runs each command in a workspace of its own, after `prepare` has changed it.
+    fn after(prepare: fn(&Path)) -> Answers {
+        let watch = Watch::of(prepared(launcher(SERVER, "--challenge my-stage --draw"), prepare));
+        watch.wait_for_end_of_round();
+
+        let test = prepared(in_workspace(SERVER, ""), prepare).with(|command, folder| {
+            fs::write(folder.join("built"), SERVER).expect("a file");
+            *command = assess(folder);
+            command
+        });
+        Answers { watch: watch.end().stdout, test: test.run(), progress: progress(SERVER, prepare) }
+    }
+
+    #[track_caller]
+    fn assert_no_command_says_meets(&self) {
+        for output in [&self.watch, &self.test.stdout, &self.progress] {
+            assert!(!output.contains("meets"), "{output}");
+        }
+    }
+}
+
+fn prepared(launcher: Launcher, prepare: fn(&Path)) -> Launcher {
+    launcher.with(|command, folder| {
+        prepare(folder);
+        command
+    })
+}
+
+/// The command that `make test MODULE=my-stage SEEDS=10` starts.
+fn assess(folder: &Path) -> Command {
+    let mut command = command::isolated(folder.join("simulate-my-stage"));
+    command.current_dir(folder).env("CARGO", folder.join("cargo"));
+    command.args(["assess", "my-stage", "my-stage", "--seeds", "10", "--"]);
+    command.args(["--reproduce-with", "make simulate MODULE=my-stage DRAW=yes"]);
+    command.stdout(Stdio::piped()).stderr(Stdio::piped());
+    command
+}
+
+fn progress(source: &str, prepare: fn(&Path)) -> String {
+    let finished =
+        prepared(in_workspace(source, "progress --draw --programs . --seeds 10"), prepare).run();
+    assert_eq!(finished.code, Some(0), "{}", finished.stderr);
+    finished.stdout
+}
+
+fn append(path: &Path, text: &str) {
+    fs::create_dir_all(path.parent().expect("a folder")).expect("a folder");
+    fs::write(path, fs::read_to_string(path).unwrap_or_default() + text).expect("a file");
+}
+
+fn add_checkpoint_with_partition(folder: &Path) {
+    let scenario = "# A value crosses a cut.\nworkload = 'broadcast'\nnode-count = 2\nsteps = [\
+                    { at = 0, partition = 'n0 | n1' }, \
+                    { at = 0, node = 'n0', op = 'broadcast', value = 0 }]";
+    append(&folder.join("workbench/checkpoints/small/1-a-cut.toml"), scenario);
+}
+
+fn add_course(folder: &Path) {
+    let course = "small = { part = 'I. Sizes', stage = 'mine' }\nlarge = { continues = 'small', stage = 'mine' }\n";
+    append(&folder.join("book/course.toml"), course);
+}
+
+#[track_caller]
+fn assert_says(output: &str, words: &str) {
+    let unwrapped = output.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(unwrapped.contains(words), "no {words:?} in:\n{output}");
+}
+
+fn the_commands_agree_on_a_stage_that_meets_its_challenge() {
+    let answers = Answers::after(|_| {});
+    assert_says(&answers.watch, "my-stage meets small with 10 seeds.");
+    assert_says(&answers.test.stdout, "my-stage meets small with 10 seeds.");
+    assert_eq!(answers.test.code, Some(0));
+    assert_says(&answers.progress, "small my-stage meets it");
+}
+
+fn the_commands_agree_on_a_stage_that_fails_only_a_race() {
+    let answers = Answers::after(|folder| {
+        append(
+            &folder.join("workbench/challenges.mk"),
+            "small_targets = --races quiet-partition\n",
+        );
+    });
+    answers.assert_no_command_says_meets();
+    let command = "make simulate MODULE=my-stage CHALLENGE=small DRAW=yes SEED=4";
+    assert_says(&answers.watch, "Seed 4 is invalid");
+    assert_says(&answers.test.stdout, "my-stage fails small. Seed 4 is invalid");
+    assert_says(&answers.test.stdout, &format!("Finding: lost To see why: {command}"));
+    assert_eq!(answers.test.code, Some(1));
+    assert_says(&answers.progress, "small my-stage fails with seed 4");
+    assert_says(&answers.progress, &format!("Failed: {command}"));
+}
+
+fn the_commands_agree_on_a_stage_that_fails_only_a_checkpoint() {
+    let answers = Answers::after(add_checkpoint_with_partition);
+    answers.assert_no_command_says_meets();
+    let command =
+        "make simulate MODULE=my-stage SCENARIO=workbench/checkpoints/small/1-a-cut.toml SEED=";
+    for output in [&answers.watch, &answers.test.stdout] {
+        assert_says(output, "Checkpoint 1 of 1 (a cut) is not reached.");
+        assert_says(output, "A value crosses a cut.");
+        assert_says(output, command);
+    }
+    assert_eq!(answers.test.code, Some(1));
+    assert_says(&answers.progress, "small my-stage misses a checkpoint: a cut");
+    assert_says(&answers.progress, command);
+}
+
+fn the_commands_agree_on_a_stage_that_fails_only_a_rule_test() {
+    let answers =
+        Answers::after(|folder| write_rule_tests(folder, "echo Broken: a rule; exit 101"));
+    answers.assert_no_command_says_meets();
+    for output in [&answers.watch, &answers.test.stdout] {
+        assert_says(output, "but a rule test fails. Broken: a rule");
+    }
+    assert_eq!(answers.test.code, Some(1));
+    assert_says(&answers.progress, "small my-stage fails its rule tests");
+    assert_says(&answers.progress, "Failed: make test MODULE=my-stage");
+}
+
+fn no_command_says_meets_if_added_flags_turn_checks_off() {
+    let answers = Answers::after(|folder| {
+        add_checkpoint_with_partition(folder);
+        let path = folder.join("my-stage/Cargo.toml");
+        let manifest = fs::read_to_string(&path).expect("a manifest");
+        fs::write(path, manifest.replace("$(small)", "$(small) --rate 3")).expect("a file");
+    });
+    answers.assert_no_command_says_meets();
+    for output in [&answers.watch, &answers.test.stdout, &answers.progress] {
+        assert_says(output, "they turn off its checkpoints");
+    }
+    assert_eq!(answers.test.code, Some(0));
+}
+
+fn deleting_the_rule_tests_also_turns_off_the_checkpoints() {
+    let answers = Answers::after(|folder| {
+        add_checkpoint_with_partition(folder);
+        append(&folder.join("my-stage/Cargo.toml"), "\n[dev-dependencies.book-rules]\n");
+    });
+    for output in [&answers.watch, &answers.test.stdout] {
+        assert_says(output, "meets small with 10 seeds, without its checkpoints and rule tests.");
+    }
+    assert_says(&answers.progress, "small my-stage meets it");
+}
+
+fn a_chapters_watch_command_gives_the_stage_its_challenge() {
+    let watch = Watch::of(prepared(launcher(SERVER, "--challenge large --draw"), add_course));
+    watch.wait_for("valid");
+    let manifest =
+        fs::read_to_string(watch.folder.join("my-stage/Cargo.toml")).expect("a manifest");
+    assert!(manifest.contains("$(large)"), "{manifest}");
+    assert_says(&watch.end().stderr, "Edited my-stage/Cargo.toml: every command now tests large.");
+}
+
+fn progress_shows_the_course_and_the_next_chapter() {
+    assert_eq!(
+        progress(SERVER, add_course),
+        "I. Sizes\n  small  my-stage meets it\n  large  -\n\nEach sweep had 10 seeds.\n\
+         Next: make watch MODULE=my-stage CHALLENGE=large\nRead: book/src/large.md\n"
+    );
+}
+
+fn progress_reports_a_stage_that_does_not_compile() {
+    assert_says(&progress("broken", |_| {}), "small my-stage does not compile");
+}
