@@ -1,0 +1,279 @@
+#!/usr/bin/env python3
+"""Follows the course as a reader does, on a pseudo-terminal. Run it in a clone that has no stages of your own.
+
+For each step, it types the chapter's `make new` and `make watch`, and pastes our solution. Then `make watch`,
+`make test` and `make progress` must all say that the stage meets its challenge. If a step keeps the previous stage,
+they must also agree on the old code. It creates the chapter's other servers too, such as those that are wrong on
+purpose. Finally, `make test` must pass. The stages are removed again, unless a check fails.
+"""
+
+import argparse
+import os
+import pty
+import re
+import select
+import shutil
+import signal
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+
+# A long sweep shows its progress, so only a build can be silent for minutes.
+MAX_SILENCE_SECONDS = 900
+
+ESCAPE_SEQUENCE = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
+END_OF_ROUND = re.compile(
+    r"^\d\d:\d\d:\d\d  .*( meets | passes |not valid;|not reached|not compile|not finish"
+    r"|All runs are valid|No run failed|has no verdict)"
+)
+
+
+class Disagreement(Exception):
+    """A command gave the wrong answer."""
+
+
+@dataclass
+class Step:
+    challenge: str
+    stage: str
+    chapter: str
+
+    def commands(self, goal: str) -> list[str]:
+        return re.findall(rf"^make {goal} .*", self.chapter, re.MULTILINE)
+
+    def command(self, goal: str) -> str:
+        """The chapter's first command with this goal for the reader's stage."""
+        for command in self.commands(goal):
+            if f"MODULE={self.stage}" in command.split():
+                return command
+        raise Disagreement(f"the chapter on {self.challenge} has no `make {goal}`")
+
+
+def read_course() -> list[Step]:
+    steps = []
+    course = Path("book/course.toml").read_text()
+    for challenge, table in re.findall(r"^([\w-]+) = \{(.*)\}", course, re.MULTILINE):
+        keys = dict(re.findall(r'(\w+) = "([^"]*)"', table))
+        page = Path("book/src", keys.get("chapter", challenge) + ".md")
+        stage = keys.get("stage", f"my-{challenge}")
+        steps.append(Step(challenge, stage, page.read_text()))
+    return steps
+
+
+class Terminal:
+    """A shell command on a pseudo-terminal of its own."""
+
+    def __init__(self, command: str) -> None:
+        print(f"$ {command}", flush=True)
+        self.command = command
+        self.lines: list[str] = []
+        self.unread = b""
+        self.pid, self.screen = pty.fork()
+        if self.pid == 0:
+            os.execlp("sh", "sh", "-c", f"stty columns 200 rows 50 && exec {command}")
+
+    def read_line(self) -> str | None:
+        """The next line as it ends up on the screen, or None if the command has exited."""
+        while b"\n" not in self.unread:
+            if not select.select([self.screen], [], [], MAX_SILENCE_SECONDS)[0]:
+                raise self.failure("has gone silent")
+            try:
+                received = os.read(self.screen, 65536)
+            except OSError:
+                # This is how Linux reports that the terminal was closed.
+                received = b""
+            if not received:
+                return None
+            self.unread += received
+        raw, self.unread = self.unread.split(b"\n", 1)
+        visible = raw.decode(errors="replace").rstrip("\r").split("\r")[-1]
+        self.lines.append(ESCAPE_SEQUENCE.sub("", visible))
+        return self.lines[-1]
+
+    def wait_for(self, pattern: re.Pattern[str]) -> str:
+        while (line := self.read_line()) is not None:
+            if pattern.search(line):
+                return line
+        raise self.failure("has exited")
+
+    def press(self, key: bytes) -> None:
+        os.write(self.screen, key)
+
+    def finish(self) -> bool:
+        """Waits until the command exits, and returns whether it succeeded."""
+        while self.read_line() is not None:
+            pass
+        _, status = os.waitpid(self.pid, 0)
+        os.close(self.screen)
+        return status == 0
+
+    def stop(self) -> None:
+        os.killpg(self.pid, signal.SIGINT)
+        self.finish()
+
+    def text(self) -> str:
+        return "\n".join(self.lines)
+
+    def failure(self, what: str) -> Disagreement:
+        return Disagreement(f"`{self.command}` {what}:\n\n{self.text()}")
+
+
+def run(command: str) -> Terminal:
+    terminal = Terminal(command)
+    if not terminal.finish():
+        raise terminal.failure("has failed")
+    return terminal
+
+
+def paste_solution(challenge: str, stage: str) -> None:
+    ours = Path(challenge) if Path(challenge).is_dir() else Path("book/stages", challenge)
+    for file in (ours / "src").glob("*.rs"):
+        if file.name != "main.rs":
+            shutil.copyfile(file, Path(stage, "src", file.name))
+
+
+def workload_of(challenge: str) -> str:
+    lines = Path("workbench/challenges.mk").read_text()
+    return str(re.findall(rf"^{challenge} += -w (\S+)", lines, re.MULTILINE)[0])
+
+
+class Reader:
+    def __init__(self, presses_enter: bool, seeds: int | None) -> None:
+        self.presses_enter = presses_enter
+        self.seeds = f" SEEDS={seeds}" if seeds else ""
+        self.created: list[str] = []
+        self.watch: Terminal | None = None
+        # The stage that `make watch` tests. After Enter, it doesn't have the name that the chapter uses.
+        self.stage = ""
+        # What `make watch` and `make test` have said, for each step that `make progress` has yet to confirm.
+        self.unconfirmed: dict[str, bool] = {}
+
+    def follow(self, steps: list[Step]) -> None:
+        for previous, step in zip([None, *steps], steps):
+            print(f"\n{step.challenge}", flush=True)
+            self.solve(step, previous)
+            self.create_other_servers(step)
+        self.stop_watching()
+
+        progress = self.compare_with_progress()
+        if "Failed:" in progress.text():
+            raise progress.failure("shows a failure")
+        for step in steps:
+            if f"Read: book/src/{step.challenge}.md" in progress.lines:
+                raise progress.failure("goes back to an earlier chapter")
+        run("make test")
+
+    def solve(self, step: Step, previous: Step | None) -> None:
+        shares_stage = previous is not None and previous.stage == step.stage
+        if shares_stage or self.can_press_enter(step, previous):
+            # The stage is about to change, so this is the last chance to confirm its step.
+            self.compare_with_progress()
+            watch = self.move_on(step, previous)
+            self.compare_watch_with_test(watch, step)
+            self.compare_with_progress()
+            paste_solution(step.challenge, self.stage)
+        else:
+            self.stop_watching()
+            self.create(step.command("new"))
+            self.stage = step.stage
+            paste_solution(step.challenge, self.stage)
+            watch = self.start_watching(step)
+
+        if not self.compare_watch_with_test(watch, step):
+            raise watch.failure("rejects our solution")
+
+    def can_press_enter(self, step: Step, previous: Step | None) -> bool:
+        if not self.presses_enter or previous is None:
+            return False
+        return workload_of(previous.challenge) == workload_of(step.challenge)
+
+    def move_on(self, step: Step, previous: Step | None) -> Terminal:
+        """Gives the current stage the next challenge. The edit of its manifest must be announced."""
+        if self.watch and self.can_press_enter(step, previous):
+            watch = self.watch
+            watch.wait_for(re.compile("press Enter"))
+            print("Enter", flush=True)
+            watch.press(b"\n")
+        else:
+            self.stop_watching()
+            watch = self.start_watching(step)
+        watch.wait_for(re.compile(f"Edited {self.stage}/Cargo.toml"))
+        return watch
+
+    def compare_watch_with_test(self, watch: Terminal, step: Step) -> bool:
+        """Returns whether the stage meets the step's challenge."""
+        meets = f"{self.stage} meets {step.challenge} "
+        headline = watch.wait_for(END_OF_ROUND)
+        print(f"  {headline}", flush=True)
+        is_met = meets in headline
+
+        test = Terminal(f"make test MODULE={step.stage}{self.seeds}")
+        if test.finish() != is_met or (meets in test.text()) != is_met:
+            raise test.failure(f"disagrees with `{headline}`")
+        self.unconfirmed[f"{step.challenge} +{self.stage}"] = is_met
+        return is_met
+
+    def compare_with_progress(self) -> Terminal:
+        """`make progress` assesses every stage, so one call confirms many steps."""
+        progress = run(f"make progress{self.seeds}")
+        for row, is_met in self.unconfirmed.items():
+            words = "meets it" if is_met else "(fails|misses)"
+            if not re.search(f"^  {row} {words}", progress.text(), re.MULTILINE):
+                raise progress.failure(f"has no row `{row} {words}`")
+        self.unconfirmed.clear()
+        return progress
+
+    def create_other_servers(self, step: Step) -> None:
+        for command in step.commands("new"):
+            if re.fullmatch(r"make new MODULE=(\S+) FROM=\1", command):
+                self.create(command)
+
+    def create(self, command: str) -> None:
+        name = re.findall(r"MODULE=(\S+)", command)[0]
+        if name not in self.created:
+            run(command)
+            self.created.append(name)
+
+    def start_watching(self, step: Step) -> Terminal:
+        self.watch = Terminal(f"{step.command('watch')}{self.seeds} PORT=0")
+        return self.watch
+
+    def stop_watching(self) -> None:
+        if self.watch:
+            self.watch.stop()
+            self.watch = None
+
+    def remove_stages(self) -> None:
+        for name in reversed(self.created):
+            run(f"make remove MODULE={name}")
+
+
+def main() -> int:
+    steps = read_course()
+    challenges = [step.challenge for step in steps]
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--until", choices=challenges, default=challenges[-1], metavar="CHALLENGE")
+    parser.add_argument("--enter", action="store_true", help="press Enter whenever it is offered")
+    parser.add_argument("--seeds", type=int, help="shorten all sweeps but the last `make test`")
+    arguments = parser.parse_args()
+
+    # A reader's shell doesn't have the variables of a make that runs this script.
+    for name in ["MAKEFLAGS", "MAKELEVEL", "MFLAGS", "SEEDS"]:
+        os.environ.pop(name, None)
+    os.environ["TERM"] = "xterm"
+
+    reader = Reader(arguments.enter, arguments.seeds)
+    try:
+        reader.follow(steps[: challenges.index(arguments.until) + 1])
+    except Disagreement as error:
+        print(f"error: {error}", file=sys.stderr)
+        return 1
+    finally:
+        reader.stop_watching()
+    reader.remove_stages()
+    print("\nThe three commands agreed at every step.")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
