@@ -7,7 +7,7 @@ use crate::{keep, make};
 
 const DUEL: &str = "make simulate MODULE=paxos SCENARIO=book/scenarios/duel.toml";
 const GRADE: &str =
-    "make sweep MODULE=my-quorum CHALLENGE=quorum SEED=740001 SEEDS=1000 FLAGS=\"--no-services\"";
+    "make test MODULE=my-quorum CHALLENGE=quorum SEED=740001 FLAGS=\"--no-services\"";
 
 pub fn commands() -> Vec<&'static str> {
     vec![DUEL, GRADE]
@@ -25,7 +25,8 @@ fn a_proposer_that_waits_lets_its_rival_finish() {
 
 #[test]
 fn grading_uses_the_private_seeds_and_ignores_the_flags_of_the_student() {
-    let grade = make(&GRADE.replace("SEEDS=1000", "SEEDS=3")).with_own_flags("-w echo");
+    // The book's tests can't start a stage's simulation, so this runs the start of the command's sweep.
+    let grade = make(&GRADE.replace("make test", "make sweep SEEDS=3")).with_own_flags("-w echo");
     let printed = |stage| grade.prints(&named(stage), "my-quorum");
     assert!(printed("quorum").contains("3: 3 valid"));
     let failed = printed("echo");
