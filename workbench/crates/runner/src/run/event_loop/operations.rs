@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde_json::Value as Json;
 use world::json::fields::Fields;
+use world::plan::generator::{Assignment, ScheduledOperation};
 use world::record::history::{Failure, Kind, OperationId, Value};
 use world::time::Time;
 use world::workload::client::{NextStep, after_reply};
@@ -40,6 +41,30 @@ impl EventLoop<'_> {
         }
     }
 
+    /// Gives an operation that is due to a worker, and schedules the plan's next operation.
+    pub(super) fn start_operation(&mut self, planned: ScheduledOperation) {
+        // Faults that are planned for the same time are injected before the operation.
+        self.inject_node_faults(planned.time);
+        self.set_clocks(planned.time);
+        self.start_holds(planned.time);
+
+        // Not every operation comes from the plan. For example, the liveness check schedules operations after the plan
+        // has ended. Such an operation must not cause us to take another one from the plan.
+        self.may_plan = planned.time < self.plan.end();
+
+        match planned.assignment {
+            Assignment::Turn(worker) => self.workers.enqueue(worker, planned.request),
+            Assignment::Node(node) => {
+                let node = self.contact_for(node);
+                let worker = self.workers.of_node(node, self.session.as_ref(), &mut self.clients);
+                self.invoke(worker, planned.request, false);
+            }
+        }
+        self.plan_operation();
+        self.invoke_next();
+    }
+
+    /// Invokes queued operations for as long as a worker is free.
     pub(super) fn invoke_next(&mut self) {
         while let Some((worker, request)) = self.workers.take_turn() {
             self.follow_members(worker);
@@ -48,21 +73,24 @@ impl EventLoop<'_> {
         self.plan_operation();
     }
 
+    /// Starts an operation on `worker`, records its invocation in the history, and takes its first step.
     pub(super) fn invoke(&mut self, worker: usize, mut request: Request, is_final: bool) {
         self.workers.client(worker).0.prepare(&mut request);
-        let (node, process) = self.workers.start(worker);
+        let (assigned_node, process) = self.workers.start(worker);
         let (client, _) = self.workers.client(worker);
-        let next = client.start(&request, node);
-        let node = client.route().map_or(node, |route| route.node);
+        let first_step = client.start(&request, assigned_node);
+        let node = client.route().map_or(assigned_node, |route| route.node);
+
         let now = self.now();
-        if self.settings.workload.values().is_some_and(|values| values.f == request.f)
-            && let Some(value) = request.value.as_ref().and_then(Json::as_u64)
-        {
+        let adds_value =
+            self.settings.workload.values().is_some_and(|values| values.f == request.f);
+        if adds_value && let Some(value) = request.value.as_ref().and_then(Json::as_u64) {
             self.propagation.broadcast(value as usize, node, now);
         }
-        let value = request.value.clone().map_or(Value::None, Value::Json);
-        let id = self.history.invoke(now, process, node, request.f, value, is_final);
-        self.take_step(OpenOperation { worker, node, id, request, before_init: None }, next);
+        let argument = request.value.clone().map_or(Value::None, Value::Json);
+        let id = self.history.invoke(now, process, node, request.f, argument, is_final);
+
+        self.take_step(OpenOperation { worker, node, id, request, before_init: None }, first_step);
     }
 
     pub(super) fn take_reply(&mut self, operation: OpenOperation, reply: Fields, written: &str) {
@@ -78,6 +106,7 @@ impl EventLoop<'_> {
         self.resume(operation, Err((kind, Failure::Timeout)));
     }
 
+    /// Continues an operation after a reply or a timeout. If that completes it, the worker gets its next operation.
     fn resume(&mut self, operation: OpenOperation, next: NextStep) {
         let worker = operation.worker;
         let next = self.workers.client(worker).0.reconsider(next);
@@ -93,7 +122,8 @@ impl EventLoop<'_> {
         let mut timeout = self.client_timeout();
         let (client, connection) = self.workers.client(operation.worker);
         if let Some(route) = client.route() {
-            (operation.node, timeout) = (route.node, route.timeout);
+            operation.node = route.node;
+            timeout = route.timeout;
             self.clients.redirect(connection, route.node);
         }
         operation.before_init = self.awaits_init_since(operation.node);
@@ -107,46 +137,60 @@ impl EventLoop<'_> {
 
     /// Sends the next request of an operation, or completes it.
     fn take_step(&mut self, operation: OpenOperation, next: NextStep) {
-        let (now, worker, id) = (self.now(), operation.worker, operation.id);
-        let kind = match next {
-            Ok(ClientStep::Send(body)) => {
-                let backoff = self.workers.client(worker).0.route().map(|route| route.backoff);
-                let Some(backoff) = backoff.filter(|backoff| !backoff.is_zero()) else {
-                    return self.attempt(operation, body);
-                };
-                let attempt = Scheduled::Attempt(Box::new((operation, body)));
-                return self.queue.add(self.moment + backoff, attempt);
-            }
+        let now = self.now();
+        match next {
+            Ok(ClientStep::Send(body)) => self.attempt_after_backoff(operation, body),
             Ok(ClientStep::Done(value)) => {
                 self.status.ok += 1;
-                self.history.complete(id, now, Ok(value));
-                self.show_success(operation.node, id);
-                Kind::Ok
+                self.history.complete(operation.id, now, Ok(value));
+                self.show_success(operation.node, operation.id);
+                self.release_worker(operation.worker, Kind::Ok, now);
             }
             Ok(ClientStep::Crash) => {
                 self.status.info += 1;
-                self.history.crash(id, now);
-                Kind::Info
+                self.history.crash(operation.id, now);
+                self.release_worker(operation.worker, Kind::Info, now);
             }
             Err((kind, failure)) => {
-                // A timeout, or a failure after the node has answered `init`, can have many other causes.
-                if let Some(restarted) = operation.before_init
-                    && failure != Failure::Timeout
-                    && self.is_restarting(operation.node)
-                {
-                    let what = "received a request before init. It failed that request before it answered init";
-                    self.note_early_message(operation.node, restarted, what);
+                self.note_failure_before_init(&operation, &failure);
+                match kind {
+                    Kind::Fail => self.status.fail += 1,
+                    _ => self.status.info += 1,
                 }
-                let count = match kind {
-                    Kind::Fail => &mut self.status.fail,
-                    _ => &mut self.status.info,
-                };
-                *count += 1;
-                self.history.complete(id, now, Err((kind, failure)));
-                kind
+                self.history.complete(operation.id, now, Err((kind, failure)));
+                self.release_worker(operation.worker, kind, now);
             }
-        };
-        self.workers.finish(worker, kind, self.session.as_ref(), &mut self.clients);
+        }
+    }
+
+    /// Sends a request now, or schedules it if the client wants to back off first.
+    fn attempt_after_backoff(&mut self, operation: OpenOperation, body: Json) {
+        let (client, _) = self.workers.client(operation.worker);
+        let backoff = client.route().map_or(Duration::ZERO, |route| route.backoff);
+        if backoff.is_zero() {
+            self.attempt(operation, body);
+        } else {
+            let attempt = Scheduled::Attempt(Box::new((operation, body)));
+            self.queue.add(self.moment + backoff, attempt);
+        }
+    }
+
+    /// Adds a note if a restarted node failed the operation because it was still waiting for `init`.
+    fn note_failure_before_init(&mut self, operation: &OpenOperation, failure: &Failure) {
+        // A timeout, or a failure after the node has answered `init`, can have many other causes.
+        if let Some(restarted) = operation.before_init
+            && *failure != Failure::Timeout
+            && self.is_restarting(operation.node)
+        {
+            let what =
+                "received a request before init. It failed that request before it answered init";
+            self.note_early_message(operation.node, restarted, what);
+        }
+    }
+
+    /// Frees a worker whose operation has completed. If the phase is already over, its end moves to `now`.
+    fn release_worker(&mut self, worker: usize, outcome: Kind, now: Time) {
+        self.workers.finish(worker, outcome, self.session.as_ref(), &mut self.clients);
         if let Some(end) = &mut self.phase_end {
             *end = now;
         }

@@ -1,0 +1,81 @@
+//! Builds the parts of an event loop that depend on the run's plan.
+
+use world::network::Network;
+use world::plan::Plan;
+use world::record::history::History;
+use world::service::Services;
+use world::time::Time;
+use world::workload::Session;
+use world::workload::lin_kv::{session_requiring_keys, session_without_cas};
+
+use super::reconfigurations::Operator;
+use crate::cluster::Cluster;
+use crate::run::message_limits::MessageLimits;
+use crate::run::settings::RunSettings;
+
+/// An empty history, with room for the expected operations.
+pub(super) fn history(settings: &RunSettings, plan: &Plan) -> History {
+    match plan.written_operations() {
+        0 => History::with_capacity(settings.operations as usize),
+        in_scenario => History::with_capacity(in_scenario),
+    }
+}
+
+pub(super) fn message_limits(
+    settings: &RunSettings,
+    plan: &Plan,
+    cluster: &Cluster,
+) -> MessageLimits {
+    let duration = plan.end().since(Time::ZERO);
+    // The limits grow with the number of operations. But idle nodes send messages too, so count at least one operation
+    // per second.
+    let operations =
+        settings.operations.max(plan.written_operations() as u64).max(duration.as_secs());
+    MessageLimits::new(&settings.nodes, settings.session.workers as u64, operations)
+        .lasting(duration)
+        .described_by(cluster.describe())
+}
+
+/// The network, which takes the faults of single messages out of `plan`.
+pub(super) fn network(settings: &RunSettings, plan: &mut Plan, seed: u64) -> Network {
+    let mut network = Network::new(settings.conditions, plan.take_faults(), seed);
+    if let Some(delays) = &plan.delays {
+        network.track_delays(delays);
+    }
+    if plan.has_fifo_links {
+        network.order_links();
+    }
+    network
+}
+
+/// The workload's session, which chooses the operations and creates the clients.
+pub(super) fn session(settings: &RunSettings, plan: &Plan) -> Box<dyn Session> {
+    let mut session = match plan.custom_workload {
+        Some(custom) => custom.session(&settings.session),
+        None if plan.is_without_cas => session_without_cas(&settings.session),
+        None if plan.requires_keys => session_requiring_keys(&settings.session),
+        None => settings.workload.session(&settings.session),
+    };
+    if let Some(fraction) = plan.read_fraction {
+        session.set_read_fraction(fraction);
+    }
+    session.set_cluster(&settings.nodes, plan.retries);
+    session
+}
+
+pub(super) fn services(plan: &Plan, seed: u64) -> Services {
+    let mut services = Services::new(seed);
+    if plan.max_key_share.is_some() || plan.max_service_bytes.is_some() {
+        services.count_writes();
+    }
+    services
+}
+
+/// The operator that requests membership changes. `None` if all nodes are members throughout the run.
+pub(super) fn operator(plan: &Plan, nodes: usize) -> Option<Operator> {
+    match plan.initial_members {
+        Some(members) => Some(Operator::new(nodes, members)),
+        None if plan.has_reconfigurations() => Some(Operator::new(nodes, nodes)),
+        None => None,
+    }
+}
