@@ -52,51 +52,37 @@ impl NodeProcess {
         log: StderrLog,
         events: Sender,
     ) -> io::Result<NodeProcess> {
-        let gone = || io::Error::from(io::ErrorKind::BrokenPipe);
-        let group =
-            child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).ok_or_else(gone)?;
-        let (stdout, stderr) = (RecentLines::default(), RecentLines::default());
+        let id = child.id().ok_or(io::ErrorKind::BrokenPipe)?;
+        let group = id.try_into().ok().and_then(Pid::from_raw).ok_or(io::ErrorKind::BrokenPipe)?;
+        let stdin_pipe = child.stdin.take().ok_or(io::ErrorKind::BrokenPipe)?;
+        let stdout_pipe = child.stdout.take().ok_or(io::ErrorKind::BrokenPipe)?;
+        let stderr_pipe = child.stderr.take().ok_or(io::ErrorKind::BrokenPipe)?;
+
         let (stdin, lines) = mpsc::unbounded_channel();
         let backlogged = Arc::new(AtomicUsize::new(0));
-        tokio::spawn(write(child.stdin.take().ok_or_else(gone)?, lines, backlogged.clone()));
-        let output = child.stdout.take().ok_or_else(gone)?;
-        let mut read = tokio::spawn(read_stdout(index, output, stdout.clone(), events.clone()));
-        let errors = child.stderr.take().ok_or_else(gone)?;
-        let (reader, is_killed) = (read.abort_handle(), Arc::new(AtomicBool::new(false)));
-        let logged = log.keep(index, errors, stderr.clone(), events.clone(), is_killed.clone());
-        let mut logged = tokio::spawn(logged);
-        let was_killed = is_killed.clone();
-        let supervisor = tokio::spawn(async move {
-            let status = tokio::select! {
-                biased;
-                status = child.wait() => status,
-                Ok(()) = &mut read => match within(LAST_OUTPUT_LIMIT, child.wait()).await {
-                    Some(status) => status,
-                    None => {
-                        // The process is still running, but can no longer reply.
-                        let reason = "it closed its stdout, so it can no longer answer".into();
-                        let invalid = NodeEvent::InvalidLine { node: index, reason, line: String::new() };
-                        events.send_now(invalid);
-                        child.wait().await
-                    }
-                },
-            };
-            // Finish reading both streams first, so that the node's last output is reported before its exit. The wait
-            // has a timeout, because a child of the node may keep the streams open.
-            for stream in [&mut read, &mut logged] {
-                if !stream.is_finished() && within(LAST_OUTPUT_LIMIT, &mut *stream).await.is_none()
-                {
-                    stream.abort();
-                }
-            }
-            // Don't report an exit that our own `SIGKILL` caused. If the node crashed just before we killed it, it has
-            // a different exit status, so the crash is still reported.
-            let signal = status.as_ref().ok().and_then(ExitStatus::signal);
-            if was_killed.load(Ordering::Relaxed) && signal == Some(Signal::KILL.as_raw()) {
-                return;
-            }
-            events.send_now(NodeEvent::Ended { node: index, how: describe(status) + &note });
-        });
+        tokio::spawn(write(stdin_pipe, lines, backlogged.clone()));
+
+        let stdout = RecentLines::default();
+        let stdout_task =
+            tokio::spawn(read_stdout(index, stdout_pipe, stdout.clone(), events.clone()));
+        let reader = stdout_task.abort_handle();
+
+        let stderr = RecentLines::default();
+        let is_killed = Arc::new(AtomicBool::new(false));
+        let logging =
+            log.keep(index, stderr_pipe, stderr.clone(), events.clone(), is_killed.clone());
+        let stderr_task = tokio::spawn(logging);
+
+        let supervisor = Supervisor {
+            node: index,
+            child,
+            stdout_task,
+            stderr_task,
+            is_killed: is_killed.clone(),
+            events,
+        };
+        let supervisor = tokio::spawn(supervisor.report_exit(note));
+
         Ok(NodeProcess {
             group,
             stdin,
@@ -127,6 +113,63 @@ impl NodeProcess {
     pub fn expect_kill(&self) {
         self.is_killed.store(true, Ordering::Relaxed);
         self.reader.abort();
+    }
+}
+
+/// Waits for a node's process to exit, and tells the event loop.
+struct Supervisor {
+    node: usize,
+    child: Child,
+    stdout_task: JoinHandle<()>,
+    stderr_task: JoinHandle<()>,
+    /// Whether the workbench has killed the process.
+    is_killed: Arc<AtomicBool>,
+    events: Sender,
+}
+
+impl Supervisor {
+    /// Reports the exit after the node's last output, with `note` appended to its description.
+    async fn report_exit(mut self, note: String) {
+        let status = self.wait_for_exit().await;
+        self.finish_reading().await;
+
+        // Don't report an exit that our own `SIGKILL` caused. If the node crashed just before we killed it, it has
+        // a different exit status, so the crash is still reported.
+        let signal = status.as_ref().ok().and_then(ExitStatus::signal);
+        if self.is_killed.load(Ordering::Relaxed) && signal == Some(Signal::KILL.as_raw()) {
+            return;
+        }
+        self.events.send_now(NodeEvent::Ended { node: self.node, how: describe(status) + &note });
+    }
+
+    /// Waits until the process exits. Reports it in the meantime if it closes its stdout but keeps running.
+    async fn wait_for_exit(&mut self) -> io::Result<ExitStatus> {
+        tokio::select! {
+            biased;
+            status = self.child.wait() => return status,
+            Ok(()) = &mut self.stdout_task => {}
+        }
+
+        // Its stdout has ended, which usually means that the process is about to exit.
+        if let Some(status) = within(LAST_OUTPUT_LIMIT, self.child.wait()).await {
+            return status;
+        }
+        let reason = "it closed its stdout, so it can no longer answer".into();
+        self.events.send_now(NodeEvent::InvalidLine {
+            node: self.node,
+            reason,
+            line: String::new(),
+        });
+        self.child.wait().await
+    }
+
+    /// Reads stdout and stderr to their ends. The wait has a timeout, because a child of the node may keep them open.
+    async fn finish_reading(&mut self) {
+        for task in [&mut self.stdout_task, &mut self.stderr_task] {
+            if !task.is_finished() && within(LAST_OUTPUT_LIMIT, &mut *task).await.is_none() {
+                task.abort();
+            }
+        }
     }
 }
 
