@@ -102,39 +102,65 @@ async fn serve_lines(
     });
     let mut state = NodeState::new(init, outbox, seed);
     let mut lines = Lines::new(input);
+
+    handle_input(&mut lines, &mut state, &buffer, &mut output).await?;
+    write_last_output(state, &buffer, &mut output).await
+}
+
+/// Passes each line to the node and writes the node's messages, until the input ends.
+async fn handle_input(
+    lines: &mut Lines<impl AsyncRead + Unpin>,
+    state: &mut NodeState,
+    buffer: &OutputBuffer,
+    output: &mut impl Write,
+) -> io::Result<()> {
     loop {
         tokio::select! {
             biased;
             line = lines.next() => match line {
-                Ok(Some((line, length))) if length > LONGEST_LINE => {
-                    let line = excerpt_of(line, length);
-                    state.log(format!("this line is not a message (longer than 16 MiB): {line}"));
-                }
-                Ok(Some((line, _))) => match Message::parse(line) {
+                Ok(Some((line, length))) => match parse_line(line, length) {
                     Ok(message) => state.receive(message).await,
-                    Err(error) => state.log(error.text),
+                    Err(why) => state.log(why),
                 },
-                Ok(None) => break,
+                Ok(None) => return Ok(()),
                 Err(error) => {
                     state.log(format!("the input cannot be read: {error}"));
-                    break;
+                    return Ok(());
                 }
             },
             // `biased` means that this branch runs only if no input is ready.
-            () = buffer.wait_nonempty() => buffer.write(&mut output)?,
+            () = buffer.wait_nonempty() => buffer.write(output)?,
         }
+
         // Even under a flood of input, write the output and let other tasks run.
         coop::consume_budget().await;
         if buffer.is_full() || !coop::has_budget_remaining() {
-            buffer.write(&mut output)?;
+            buffer.write(output)?;
         }
     }
+}
+
+/// Parses a line of input, which had `length` bytes before any truncation. The error is a line for the log.
+fn parse_line(line: &[u8], length: usize) -> Result<Message, String> {
+    if length > LONGEST_LINE {
+        let line = excerpt_of(line, length);
+        return Err(format!("this line is not a message (longer than 16 MiB): {line}"));
+    }
+    Message::parse(line).map_err(|error| error.text)
+}
+
+/// Lets the node finish its open requests after the input has ended, and writes what it still sends.
+async fn write_last_output(
+    state: NodeState,
+    buffer: &OutputBuffer,
+    output: &mut impl Write,
+) -> io::Result<()> {
     let mut finish = pin!(state.finish());
     loop {
         tokio::select! {
             biased;
-            () = &mut finish => return buffer.write(&mut output),
-            () = buffer.wait_nonempty() => buffer.write(&mut output)?,
+            () = &mut finish => return buffer.write(output),
+            () = buffer.wait_nonempty() => buffer.write(output)?,
         }
     }
 }
