@@ -47,8 +47,8 @@ use tokio::time::Instant;
 use crate::compact::{CollectCompact, IndexMap};
 use crate::endpoint::Endpoint;
 use crate::network::delays::{Delay, Departure};
-use crate::network::faults::{MessageFaults, MessagePlace};
-use crate::network::link::Link;
+use crate::network::faults::{MessageFault, MessageFaults, MessagePlace};
+use crate::network::link::{Chance, Link};
 use crate::network::partition::Partition;
 
 /// The network of a run.
@@ -171,46 +171,84 @@ impl Network {
         if !envelope.is_between_servers() {
             return (envelope, None);
         }
+
         if self.latency_end.is_some_and(|end| end <= now) {
             self.conditions.latency = Duration::ZERO;
         }
         let release = self.release_time((src, dest), now);
-        if !self.conditions.are_random() && self.faults.is_empty() && self.planned_delays.is_none()
-        {
+        if self.treats_messages_alike() {
             envelope.due = release.max(now + self.conditions.latency);
             self.keep_order(&mut envelope);
             return (envelope, None);
         }
+
         let link = self.links.entry((src, dest)).or_insert_with(|| Link::new(self.seed, src, dest));
         let (place, departure, chance) = link.send(now - start);
-        let mut fault = self.faults.take(place);
-        self.has_had_faults |= fault.latency.is_some();
-        if let Some(planned) = &mut self.planned_delays {
-            fault.latency = planned.remove(&departure).or(fault.latency);
-            let sampled = Some(self.conditions.latency(chance.latency));
-            let sampled =
-                sampled.filter(|sampled| !sampled.is_zero() && self.conditions.draws_latencies());
-            let latency = fault.latency.or(sampled);
-            self.delays.extend(latency.map(|latency| Delay { place, departure, latency }));
-        }
-        fault.is_lost |= !fault.is_duplicated && chance.loss < self.conditions.loss;
-        fault.is_duplicated |= !fault.is_lost && chance.duplicate < self.conditions.duplicate;
-        self.has_had_faults |= fault.is_lost || fault.is_duplicated;
-        self.happened.add(place, fault);
-        let latency = |random| fault.latency.unwrap_or_else(|| self.conditions.latency(random));
-        envelope.due = release.max(now + latency(chance.latency));
+        let fault = self.choose_fault(place, departure, chance);
+
+        let latency = fault.latency.unwrap_or_else(|| self.conditions.latency(chance.latency));
+        envelope.due = release.max(now + latency);
         if fault.is_lost {
             envelope.disposition = Disposition::Lost;
         }
-        let mut duplicate = fault.is_duplicated.then(|| {
-            let planned = self.faults.duplicate_latency(place);
-            let latency = planned.unwrap_or_else(|| latency(chance.duplicate_latency));
-            let due = release.max(now + latency);
-            Envelope { due, disposition: Disposition::Duplicate, ..envelope.clone() }
-        });
         self.keep_order(&mut envelope);
-        duplicate.iter_mut().for_each(|duplicate| self.keep_order(duplicate));
-        (envelope, duplicate)
+        if !fault.is_duplicated {
+            return (envelope, None);
+        }
+
+        let planned_latency = self.faults.duplicate_latency(place).or(fault.latency);
+        let latency =
+            planned_latency.unwrap_or_else(|| self.conditions.latency(chance.duplicate_latency));
+        let due = release.max(now + latency);
+        let mut duplicate =
+            Envelope { due, disposition: Disposition::Duplicate, ..envelope.clone() };
+        self.keep_order(&mut duplicate);
+        (envelope, Some(duplicate))
+    }
+
+    /// Whether every message gets the usual latency and no fault. If so, links needn't count or sample anything.
+    fn treats_messages_alike(&self) -> bool {
+        !self.conditions.are_random() && self.faults.is_empty() && self.planned_delays.is_none()
+    }
+
+    /// Decides and records a message's faults: those that are planned for it, and those that `chance` adds.
+    fn choose_fault(
+        &mut self,
+        place: MessagePlace,
+        departure: Departure,
+        chance: Chance,
+    ) -> MessageFault {
+        let mut fault = self.faults.take(place);
+        if fault.latency.is_some() {
+            self.has_had_faults = true;
+        }
+
+        if let Some(planned_delays) = &mut self.planned_delays {
+            fault.latency = planned_delays.remove(&departure).or(fault.latency);
+            if let Some(latency) = fault.latency.or_else(|| self.random_latency(chance)) {
+                self.delays.push(Delay { place, departure, latency });
+            }
+        }
+
+        // Chance never loses a duplicated message, and never duplicates a lost one.
+        if !fault.is_duplicated && chance.loss < self.conditions.loss {
+            fault.is_lost = true;
+        }
+        if !fault.is_lost && chance.duplicate < self.conditions.duplicate {
+            fault.is_duplicated = true;
+        }
+
+        if fault.is_lost || fault.is_duplicated {
+            self.has_had_faults = true;
+        }
+        self.happened.add(place, fault);
+        fault
+    }
+
+    /// The latency that `chance` gives a message. `None` if it is zero, or if all messages have the same latency.
+    fn random_latency(&self, chance: Chance) -> Option<Duration> {
+        let latency = self.conditions.latency(chance.latency);
+        if latency.is_zero() || !self.conditions.draws_latencies() { None } else { Some(latency) }
     }
 
     /// Takes the tracked latencies, in the order of sending.

@@ -296,6 +296,7 @@ impl Journal {
         [all, if envelope.is_between_servers() { servers } else { clients }]
     }
 
+    /// Writes a message's line, with times measured from `origin`.
     fn write(
         &mut self,
         origin: Instant,
@@ -304,46 +305,67 @@ impl Journal {
         queued: Option<Instant>,
     ) {
         let Some((out, nodes)) = &mut self.out else { return };
-        let time = |instant| Time::between(origin, instant);
-        let mut line = JournalLine {
-            id: envelope.id,
-            src: nodes.of_endpoint(envelope.src),
-            dest: nodes.of_endpoint(envelope.dest),
-            sent: time(envelope.sent),
-            delivered: None,
-            dropped: None,
-            partition: None,
-            lost: None,
-            missed: None,
-            duplicate: envelope.disposition == Disposition::Duplicate,
-            body: &envelope.body,
-        };
-        match fate {
-            Fate::Delivered { at } => line.delivered = Some(time(at)),
-            Fate::Dropped { at, partition } => {
-                (line.dropped, line.partition) = (Some(time(at)), Some(partition));
-            }
-            Fate::Lost { at } => line.lost = Some(time(at)),
-            Fate::Missed { at } => line.missed = Some(time(at)),
-            Fate::UnderWay => {}
-        }
+        let line = journal_line(envelope, fate, nodes, origin);
         self.line.clear();
-        let written = serde_json::to_writer(&mut self.line, &line).map_err(io::Error::from);
+        let encoded = serde_json::to_writer(&mut self.line, &line).map_err(io::Error::from);
+
         // Adding a field to `JournalLine` would be a breaking change, so append newer fields to the JSON text.
-        let mut append = |name: &str, value: &dyn Display| {
-            self.line.pop();
-            self.line.extend(format!(r#","{name}":{value}}}"#).bytes());
-        };
-        if let Some(description) = self.describe.and_then(|it| description::described(it, envelope))
+        if let Some(describe) = self.describe
+            && let Some(description) = description::described(describe, envelope)
         {
-            append("description", &description);
+            append_field(&mut self.line, "description", &description);
         }
         if let Some(queued) = queued {
-            append("queued", &serde_json::json!(time(queued)));
+            append_field(
+                &mut self.line,
+                "queued",
+                &serde_json::json!(Time::between(origin, queued)),
+            );
         }
         self.line.push(b'\n');
-        if let Err(failure) = written.and_then(|()| out.write_all(&self.line)) {
+
+        if let Err(failure) = encoded.and_then(|()| out.write_all(&self.line)) {
             self.failure.get_or_insert(failure);
         }
     }
+}
+
+/// The line that records a message and its fate, with times measured from `origin`.
+fn journal_line<'a>(
+    envelope: &'a Envelope,
+    fate: Fate<Instant>,
+    nodes: &'a NodeNames,
+    origin: Instant,
+) -> JournalLine<'a> {
+    let mut line = JournalLine {
+        id: envelope.id,
+        src: nodes.of_endpoint(envelope.src),
+        dest: nodes.of_endpoint(envelope.dest),
+        sent: Time::between(origin, envelope.sent),
+        delivered: None,
+        dropped: None,
+        partition: None,
+        lost: None,
+        missed: None,
+        duplicate: envelope.disposition == Disposition::Duplicate,
+        body: &envelope.body,
+    };
+
+    match fate {
+        Fate::Delivered { at } => line.delivered = Some(Time::between(origin, at)),
+        Fate::Dropped { at, partition } => {
+            line.dropped = Some(Time::between(origin, at));
+            line.partition = Some(partition);
+        }
+        Fate::Lost { at } => line.lost = Some(Time::between(origin, at)),
+        Fate::Missed { at } => line.missed = Some(Time::between(origin, at)),
+        Fate::UnderWay => {}
+    }
+    line
+}
+
+/// Adds a field to the text of a JSON object, by replacing its closing brace. `json` is the field's value.
+fn append_field(object: &mut Vec<u8>, name: &str, json: &dyn Display) {
+    object.pop();
+    object.extend(format!(r#","{name}":{json}}}"#).bytes());
 }
