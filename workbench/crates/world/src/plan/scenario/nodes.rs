@@ -92,54 +92,69 @@ impl Reader<'_> {
         Ok(pairs.into_iter().filter(|(from, to)| from != to).collect_compact())
     }
 
+    /// Parses sides such as `n0 | n1 n2`, and returns every link from one side to another. `text` is a part of `item`.
     fn sides(&self, key: &str, text: &str, item: &Item) -> Result<Vec<(usize, usize)>, Mistake> {
-        const OTHERS: &str = "others";
-        let comma = || {
-            let what = format!(
-                "in a {key}, the nodes of a side are separated by spaces, not commas, as in \"n0 | n1 n2\". \
-                 Name every node, or write `others` for the rest"
-            );
-            Mistake::new(item.span(), what)
-        };
         if text.contains(',') {
-            return Err(comma());
+            return Err(comma_in_side(key, item));
         }
+
+        let side_of = self.side_of_each_node(key, text, item)?;
+        if let Some(node) = side_of.iter().position(Option::is_none) {
+            // If the item was split at a comma, the user probably wrote something like "n0 | n1, n2".
+            if string(key, item)? != text {
+                return Err(comma_in_side(key, item));
+            }
+            let name = &self.setting.nodes[node];
+            let what = format!(
+                "{name} is on no side of this {key}. Name every node, or write `others` for the rest"
+            );
+            return Err(Mistake::new(item.span(), what));
+        }
+
+        let mut links = vec![];
+        for from in 0..side_of.len() {
+            for to in 0..side_of.len() {
+                if side_of[from] != side_of[to] {
+                    links.push((from, to));
+                }
+            }
+        }
+        Ok(links)
+    }
+
+    /// For each node, the index of the side that names it, or else of the side that says `others`.
+    fn side_of_each_node(
+        &self,
+        key: &str,
+        text: &str,
+        item: &Item,
+    ) -> Result<Vec<Option<usize>>, Mistake> {
+        const OTHERS: &str = "others";
         let nodes = self.setting.nodes;
         let mut side_of: Vec<Option<usize>> = vec![None; nodes.count()];
-        let mut others = None;
+        let mut side_of_others = None;
         for (side, names) in text.split('|').enumerate() {
             for name in names.split_whitespace() {
                 if name == OTHERS && nodes.place(OTHERS).is_none() {
-                    others = Some(side);
+                    side_of_others = Some(side);
                     continue;
                 }
                 let node = self.node_named(name, item)?;
-                if side_of[node].replace(side).is_some() {
+                if side_of[node].is_some() {
                     let what = format!("{name} is named twice in this {key}");
                     return Err(Mistake::new(item.span(), what));
                 }
+                side_of[node] = Some(side);
             }
         }
-        for node in 0..nodes.count() {
-            if side_of[node].is_none() && others.is_none() {
-                // If the item was split at a comma, the user probably wrote something like "n0 | n1, n2".
-                if string(key, item)? != text {
-                    return Err(comma());
-                }
-                let what = format!(
-                    "{} is on no side of this {key}. Name every node, or write `others` for \
-                     the rest",
-                    &nodes[node]
-                );
-                return Err(Mistake::new(item.span(), what));
-            }
-        }
-        let side = |node: usize| side_of[node].or(others);
-        let mut pairs = vec![];
-        for from in 0..nodes.count() {
-            let apart = (0..nodes.count()).filter(|&to| side(from) != side(to));
-            pairs.extend(apart.map(|to| (from, to)));
-        }
-        Ok(pairs)
+        Ok(side_of.into_iter().map(|side| side.or(side_of_others)).collect())
     }
+}
+
+fn comma_in_side(key: &str, item: &Item) -> Mistake {
+    let what = format!(
+        "in a {key}, the nodes of a side are separated by spaces, not commas, as in \"n0 | n1 n2\". \
+         Name every node, or write `others` for the rest"
+    );
+    Mistake::new(item.span(), what)
 }

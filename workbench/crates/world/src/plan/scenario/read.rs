@@ -44,48 +44,38 @@ pub fn read(
 ) -> Result<Scenario, Mistake> {
     let session = workload.session(setting.options);
     let mut reader = Reader { setting, workload, session, partitions: 0 };
-    let list = |key: &str| file.get(key).map_or(Ok(None), |item| array(key, item).map(Some));
-    let (mut steps, mut last) = (vec![], Time::ZERO);
-    for item in list("steps")?.into_iter().flatten() {
-        let mut entries = Entries::of(item, "a step")?;
-        let at = time(entries.need("at", "a time in seconds")?)?;
-        if let Some(nodes) = entries.take(CLOCK) {
-            steps.extend(reader.clock(at, nodes, entries)?.into_iter().map(TimedStep::Clock));
-        } else if let Some(links) = entries.take(HOLD) {
-            steps.extend(reader.hold(at, links, entries)?.into_iter().map(TimedStep::Hold));
-        } else if let Some(members) = entries.take(RECONFIGURE) {
-            steps.push(TimedStep::Reconfiguration(reader.reconfiguration(at, members, entries)?));
-        } else {
-            steps.push(TimedStep::Action(reader.step(at, entries)?));
-        }
-        if at < last {
-            let what = format!(
-                "steps must be in time order: this one is at {at}, but the previous one is at {last}"
-            );
-            return Err(Mistake::new(item.span(), what));
-        }
-        last = at;
-    }
-    let mut faults: Vec<(MessagePlace, _, _)> = vec![];
-    for item in list("messages")?.into_iter().flatten() {
-        let (place, fault, duplicate_latency) = reader.fault(item)?;
-        if faults.iter().any(|(other, ..)| *other == place) {
-            return Err(Mistake::new(item.span(), "this message is listed twice"));
-        }
-        faults.push((place, fault, duplicate_latency));
-    }
+
+    let steps = reader.timeline(list(file, "steps")?)?;
+    let messages = reader.faulty_messages(list(file, "messages")?)?;
     let time_limit = file.get("time-limit").map(time).transpose()?;
     let final_time = file.get("final-read").map(time).transpose()?;
     let final_order = file.get("final-order").map(|item| reader.final_order(item)).transpose()?;
-    let scenario =
-        Scenario { time_limit, final_time, final_order, ..Scenario::from_timeline(steps) };
+
+    let faults = messages.iter().map(|message| (message.place, message.fault));
     let mut scenario =
-        scenario.with_message_faults(faults.iter().map(|(place, fault, _)| (*place, *fault)));
-    for (place, _, latency) in faults {
-        scenario.faults.set_duplicate_latency(place, latency);
+        Scenario { time_limit, final_time, final_order, ..Scenario::from_timeline(steps) }
+            .with_message_faults(faults);
+    for message in messages {
+        scenario.faults.set_duplicate_latency(message.place, message.duplicate_latency);
     }
+
     reader.check_end(file, &scenario)?;
     Ok(scenario)
+}
+
+/// The items of the list under `key`. A missing list is empty.
+fn list<'a>(file: &'a DeTable<'a>, key: &str) -> Result<&'a [Item<'a>], Mistake> {
+    match file.get(key) {
+        Some(item) => Ok(array(key, item)?),
+        None => Ok(&[]),
+    }
+}
+
+/// An item of the list `messages`.
+struct FaultyMessage {
+    place: MessagePlace,
+    fault: MessageFault,
+    duplicate_latency: Option<Duration>,
 }
 
 pub(super) struct Reader<'a> {
@@ -96,6 +86,52 @@ pub(super) struct Reader<'a> {
 }
 
 impl Reader<'_> {
+    /// Parses the list `steps`, which must be in time order.
+    fn timeline(&mut self, items: &[Item]) -> Result<Vec<TimedStep>, Mistake> {
+        let mut steps = vec![];
+        let mut previous = Time::ZERO;
+        for item in items {
+            let mut entries = Entries::of(item, "a step")?;
+            let at = time(entries.need("at", "a time in seconds")?)?;
+            steps.extend(self.timed_steps(at, entries)?);
+
+            if at < previous {
+                let what = format!(
+                    "steps must be in time order: this one is at {at}, but the previous one is at {previous}"
+                );
+                return Err(Mistake::new(item.span(), what));
+            }
+            previous = at;
+        }
+        Ok(steps)
+    }
+
+    /// Parses one item of `steps`. A clock fault becomes a step for each node, and a hold a step for each link.
+    fn timed_steps(&mut self, at: Time, mut entries: Entries) -> Result<Vec<TimedStep>, Mistake> {
+        if let Some(nodes) = entries.take(CLOCK) {
+            Ok(self.clock(at, nodes, entries)?.into_iter().map(TimedStep::Clock).collect())
+        } else if let Some(links) = entries.take(HOLD) {
+            Ok(self.hold(at, links, entries)?.into_iter().map(TimedStep::Hold).collect())
+        } else if let Some(members) = entries.take(RECONFIGURE) {
+            Ok(vec![TimedStep::Reconfiguration(self.reconfiguration(at, members, entries)?)])
+        } else {
+            Ok(vec![TimedStep::Action(self.step(at, entries)?)])
+        }
+    }
+
+    /// Parses the list `messages`, in which a message may appear only once.
+    fn faulty_messages(&self, items: &[Item]) -> Result<Vec<FaultyMessage>, Mistake> {
+        let mut messages: Vec<FaultyMessage> = vec![];
+        for item in items {
+            let (place, fault, duplicate_latency) = self.fault(item)?;
+            if messages.iter().any(|earlier| earlier.place == place) {
+                return Err(Mistake::new(item.span(), "this message is listed twice"));
+            }
+            messages.push(FaultyMessage { place, fault, duplicate_latency });
+        }
+        Ok(messages)
+    }
+
     fn step(&mut self, at: Time, mut entries: Entries) -> Result<Step, Mistake> {
         let action = if let Some(sides) = entries.take("partition") {
             let partition = self.partition(sides)?;

@@ -7,6 +7,7 @@ use crate::clock::ClockStep;
 use crate::compact::CollectCompact;
 use crate::membership::Reconfiguration;
 use crate::names::NodeNames;
+use crate::network::faults::MessageFaults;
 use crate::network::hold::Hold;
 use crate::network::partition::{Partition, describe_links};
 use crate::plan::generator::Assignment;
@@ -15,59 +16,81 @@ use crate::time::Time;
 /// Renders a scenario file that starts with the command-line `flags`. For example, `--rate 5` is passed as
 /// `("rate", "5")`. A flag that takes no argument has the value `"true"`.
 pub fn render(flags: &[(String, String)], scenario: &Scenario, nodes: &NodeNames) -> String {
-    let mut file = String::new();
+    let mut file = flag_lines(flags);
+    file += &ending_lines(scenario);
+    if scenario.step_count() > 0 {
+        file += &format!("\nsteps = [\n{}]\n", step_lines(scenario, nodes));
+    }
+    if !scenario.faults.is_empty() {
+        file += &format!("\nmessages = [\n{}]\n", message_lines(&scenario.faults, nodes));
+    }
+    file
+}
+
+fn flag_lines(flags: &[(String, String)]) -> String {
+    let mut lines = String::new();
     for (name, value) in flags {
         // Leave JSON numbers unquoted, because they are valid TOML too. `007` is not a JSON number, so it gets quotes.
         let is_bare = value == "true" || value.parse::<Number>().is_ok();
         let value = if is_bare { value.clone() } else { quoted(value) };
-        file += &format!("{name} = {value}\n");
+        lines += &format!("{name} = {value}\n");
     }
+    lines
+}
+
+/// The keys that say how the run ends: its time limit, and the time and order of the final operations.
+fn ending_lines(scenario: &Scenario) -> String {
+    let mut lines = String::new();
     if let Some(end) = scenario.time_limit {
-        file += &format!("time-limit = {}\n", seconds(end));
+        lines += &format!("time-limit = {}\n", seconds(end));
     }
     if let Some(time) = scenario.final_time {
-        file += &format!("final-read = {}\n", seconds(time));
+        lines += &format!("final-read = {}\n", seconds(time));
     }
     if let Some(order) = &scenario.final_order {
         let order: Vec<String> = order.iter().map(usize::to_string).collect();
-        file += &format!("final-order = [{}]\n", order.join(", "));
+        lines += &format!("final-order = [{}]\n", order.join(", "));
     }
-    if scenario.step_count() > 0 {
-        file += "\nsteps = [\n";
-        for step in scenario.timeline() {
-            let fields = match &step {
-                TimedStep::Action(step) => action_fields(&step.action, nodes),
-                TimedStep::Clock(step) => clock_fields(step, nodes),
-                TimedStep::Hold(hold) => hold_fields(hold, nodes),
-                TimedStep::Reconfiguration(step) => reconfiguration_fields(step, nodes),
-            };
-            file += &format!("  {{ at = {}, {fields} }},\n", seconds(step.at()));
+    lines
+}
+
+/// The items of the list `steps`.
+fn step_lines(scenario: &Scenario, nodes: &NodeNames) -> String {
+    let mut lines = String::new();
+    for step in scenario.timeline() {
+        let fields = match &step {
+            TimedStep::Action(step) => action_fields(&step.action, nodes),
+            TimedStep::Clock(step) => clock_fields(step, nodes),
+            TimedStep::Hold(hold) => hold_fields(hold, nodes),
+            TimedStep::Reconfiguration(step) => reconfiguration_fields(step, nodes),
+        };
+        lines += &format!("  {{ at = {}, {fields} }},\n", seconds(step.at()));
+    }
+    lines
+}
+
+/// The items of the list `messages`.
+fn message_lines(faults: &MessageFaults, nodes: &NodeNames) -> String {
+    let mut lines = String::new();
+    for (place, fault) in faults.iter() {
+        let from = quoted(&nodes.of_endpoint(place.src));
+        let to = quoted(&nodes.of_endpoint(place.dest));
+        let mut fields = format!("from = {from}, to = {to}, nth = {}", place.nth);
+        if fault.is_lost {
+            fields += ", lost = true";
         }
-        file += "]\n";
-    }
-    if !scenario.faults.is_empty() {
-        file += "\nmessages = [\n";
-        for (place, fault) in scenario.faults.iter() {
-            let [src, dest] = [place.src, place.dest].map(|end| nodes.of_endpoint(end));
-            let mut fields =
-                format!("from = {}, to = {}, nth = {}", quoted(&src), quoted(&dest), place.nth);
-            if fault.is_lost {
-                fields += ", lost = true";
-            }
-            if fault.is_duplicated {
-                fields += ", duplicated = true";
-            }
-            if let Some(latency) = fault.latency {
-                fields += &format!(", latency = {}", latency.as_millis());
-            }
-            if let Some(latency) = scenario.faults.duplicate_latency(place) {
-                fields += &format!(", duplicate-latency = {}", latency.as_millis());
-            }
-            file += &format!("  {{ {fields} }},\n");
+        if fault.is_duplicated {
+            fields += ", duplicated = true";
         }
-        file += "]\n";
+        if let Some(latency) = fault.latency {
+            fields += &format!(", latency = {}", latency.as_millis());
+        }
+        if let Some(latency) = faults.duplicate_latency(place) {
+            fields += &format!(", duplicate-latency = {}", latency.as_millis());
+        }
+        lines += &format!("  {{ {fields} }},\n");
     }
-    file
+    lines
 }
 
 fn action_fields(action: &Action, nodes: &NodeNames) -> String {
