@@ -22,7 +22,7 @@ use super::checks::untested::Untested;
 use super::checks::write_free_reads::WriteFreeReads;
 use super::checks::{Check, CombinedResults, bytes, costs, excuses};
 use super::explanation::clock_notes::mention_clocks;
-use super::explanation::one_of_each_first;
+use super::explanation::{Reason, one_of_each_first};
 use super::set::{ValueOperation, ValuesResults};
 use super::{Explanation, Tile, WorkloadKind, WorkloadOptions};
 use crate::checker::{
@@ -190,20 +190,31 @@ pub fn check_without_churn(input: &Input) -> Results {
 /// However, `--availability total` accepts no excuses.
 pub fn check_scenario(input: &Input) -> Results {
     let mut results = check_with(|workload, judged| workload.check_scenario(judged), input);
-    let Results { stats, availability, workload, targets, .. } = &mut results;
-    if stats.verdict != Verdict::Valid || availability.verdict != Verdict::Valid {
-        let unexcused = excuses::unexcused(input);
-        // If the workload's check found a violation, clear `never_ok`, which would only distract from the violation.
-        stats.never_ok.retain(|f| unexcused.contains(f) && workload.verdict() != Verdict::Invalid);
-        if stats.never_ok.is_empty() {
-            stats.verdict = Verdict::Valid;
-        }
-        if unexcused.is_empty() && input.availability != Some(Availability::Total) {
-            availability.verdict = Verdict::Valid;
-        }
+    if results.stats.verdict != Verdict::Valid || results.availability.verdict != Verdict::Valid {
+        excuse_failures(&mut results, input);
     }
-    targets.retain(|target| target.measured.is_some());
-    Results { verdict: results.worst_verdict(), ..results }.requiring_evidence(input, false)
+    results.targets.retain(|target| target.measured.is_some());
+    results.verdict = results.worst_verdict();
+    results.requiring_evidence(input, false)
+}
+
+/// Lets `stats` and `availability` pass, if the operations that they object to could also fail on a correct server.
+fn excuse_failures(results: &mut Results, input: &Input) {
+    let unexcused = excuses::unexcused(input);
+
+    if results.workload.verdict() == Verdict::Invalid {
+        // `never_ok` would only distract from the violation.
+        results.stats.never_ok.clear();
+    } else {
+        results.stats.never_ok.retain(|kind| unexcused.contains(kind));
+    }
+    if results.stats.never_ok.is_empty() {
+        results.stats.verdict = Verdict::Valid;
+    }
+
+    if unexcused.is_empty() && input.availability != Some(Availability::Total) {
+        results.availability.verdict = Verdict::Valid;
+    }
 }
 
 /// Runs the workload's own `check`, then the shared checks. For a custom workload, the history already holds the
@@ -212,54 +223,75 @@ fn check_with(
     check: impl Fn(WorkloadKind, &Input) -> Arc<dyn WorkloadResults>,
     input: &Input,
 ) -> Results {
-    let (history, nodes) = (input.history, input.nodes);
+    let Input { history, nodes, .. } = *input;
     let workload = match input.workload() {
-        RunWorkload::BuiltIn(workload) => {
-            let judge = |history: &History| check(workload, &Input { history, ..*input });
-            let results = judge(&without_probes(history));
-            // The probes can reveal a violation, but can't make up for anything.
-            let is_open = results.verdict() != Verdict::Invalid && has_judged_probes(history);
-            let with_probes = is_open.then(|| judge(&history.without_final_phase()));
-            with_probes.filter(|results| results.verdict() == Verdict::Invalid).unwrap_or(results)
-        }
+        RunWorkload::BuiltIn(kind) => check_built_in(|judged| check(kind, judged), input),
         RunWorkload::Custom(judgement) => Arc::new(judgement.clone()),
     };
+
     let unreachable = Unreachable::find(history, nodes, input.targets.excuse_outages);
     let availability =
         availability::check_excusing(history, input.availability, unreachable.excused());
-    // Normally, each kind of operation must succeed at least once. With a liveness check, `Answers` decides instead.
     let liveness = Liveness::check(history);
-    let excused = excuses::excused_kinds(input);
-    let must_succeed =
-        |f: &str| liveness.is_none() && input.workload().must_succeed(f) && !excused.contains(&f);
-    let count = |f: &str| {
-        operations_for(history, Purpose::WORKLOAD)
-            .filter(|(_, _, completed)| completed.is_some_and(|event| event.f == f))
-            .count()
-    };
-    let stats = stats::check(history, must_succeed).with_unreachable_among(unreachable, &count);
+    let stats = check_stats(input, unreachable, liveness.is_some());
+
     let workload = CombinedResults::add(workload, Reconfigurations::check(history));
     let workload = CombinedResults::add(workload, liveness);
     let workload = CombinedResults::add(workload, DiskOverhead::check(history, nodes));
     let workload = CombinedResults::add(workload, WriteFreeReads::check(history, nodes));
     let workload = CombinedResults::add(workload, Downtime::check(history));
     let workload = CombinedResults::add(workload, Overload::check(history, nodes));
-    let workload = SharedResults(CombinedResults::add(workload, history.conflict().cloned()));
+    let workload = CombinedResults::add(workload, history.conflict().cloned());
+
     let net = net::check(history, input.traffic);
     let latencies = workload.values().and_then(|values| values.set_full.stable_latencies);
     let targets = targets::check_workload(&input.targets, history, &stats, &net, latencies);
-    let results = Results {
+
+    let mut results = Results {
         stats,
         availability,
         net,
         exceptions: exceptions::check(history, nodes),
-        workload,
+        workload: SharedResults(workload),
         targets,
         invalid_output: input.invalid_output.clone(),
         unexpected_replies: input.unexpected_replies.clone(),
         verdict: Verdict::Valid,
     };
-    Results { verdict: results.worst_verdict(), ..results }
+    results.verdict = results.worst_verdict();
+    results
+}
+
+/// Runs a built-in workload's `check`. The probes of other checks can reveal a violation, but can't make up for
+/// anything. So the results with the probes count only if they turn the verdict to invalid.
+fn check_built_in(
+    check: impl Fn(&Input) -> Arc<dyn WorkloadResults>,
+    input: &Input,
+) -> Arc<dyn WorkloadResults> {
+    let results = check(&Input { history: &without_probes(input.history), ..*input });
+    if results.verdict() == Verdict::Invalid || !has_judged_probes(input.history) {
+        return results;
+    }
+
+    let with_probes = check(&Input { history: &input.history.without_final_phase(), ..*input });
+    if with_probes.verdict() == Verdict::Invalid { with_probes } else { results }
+}
+
+/// Counts the operations by outcome, and checks that each kind of operation has succeeded at least once. In a run with
+/// a liveness check, `Answers` decides that instead.
+fn check_stats(input: &Input, unreachable: Unreachable, has_liveness_check: bool) -> StatsResults {
+    let excused = excuses::excused_kinds(input);
+    let stats = stats::check(input.history, |kind| {
+        !has_liveness_check && input.workload().must_succeed(kind) && !excused.contains(&kind)
+    });
+    stats.with_unreachable_among(unreachable, &|kind| count_completed(input.history, kind))
+}
+
+/// How many of the workload's operations of this `kind` have completed, with any outcome.
+fn count_completed(history: &History, kind: &str) -> usize {
+    operations_for(history, Purpose::WORKLOAD)
+        .filter(|(_, _, completion)| completion.is_some_and(|event| event.f == kind))
+        .count()
 }
 
 impl Results {
@@ -328,6 +360,7 @@ impl Results {
         let mut explanation = self.workload.explain(nodes, &judged, &mut journal)?;
         explanation.outages = outages(history);
         mention_clocks(&mut explanation, history);
+
         // Each failed check is explained once before any is explained twice.
         let checks = CombinedResults::failed_checks(&*self.workload);
         let further = explanation.reasons.split_off(checks.min(explanation.reasons.len()));
@@ -335,28 +368,43 @@ impl Results {
             FailureReasons::find(self, nodes, history, &mut journal)?;
         explanation.reasons.splice(..0, root);
         explanation.reasons.extend(others);
-        let missed = |name| {
-            self.targets
-                .iter()
-                .find(|target| target.name == name && target.verdict() == Verdict::Invalid)
-        };
-        if let Some((_, hottest)) = missed(targets::HOT_KEY).and_then(|_| HottestKey::find(history))
+        explanation.reasons.extend(self.explain_missed_targets(nodes, history, journal)?);
+        explanation.reasons.extend(further);
+
+        explanation.reasons = one_of_each_first(explanation.reasons, |reason| reason.noun());
+        Ok(explanation)
+    }
+
+    /// Explains a hot key, too many bytes and too many messages, if the run missed those targets.
+    fn explain_missed_targets(
+        &self,
+        nodes: &NodeNames,
+        history: &History,
+        mut journal: impl BufRead + Seek,
+    ) -> io::Result<Vec<Box<dyn Reason>>> {
+        let mut reasons: Vec<Box<dyn Reason>> = vec![];
+        if self.missed_target(targets::HOT_KEY).is_some()
+            && let Some((_, hottest)) = HottestKey::find(history)
         {
-            explanation.reasons.push(Box::new(hottest));
+            reasons.push(Box::new(hottest));
         }
-        if let Some(target) = missed(targets::BYTES) {
+        if let Some(target) = self.missed_target(targets::BYTES) {
             journal.rewind()?;
-            explanation.reasons.push(Box::new(bytes::explain(target, nodes, &mut journal)?));
+            reasons.push(Box::new(bytes::explain(target, nodes, &mut journal)?));
         }
-        if let Some(target) = missed(targets::MESSAGES) {
+        if let Some(target) = self.missed_target(targets::MESSAGES) {
             journal.rewind()?;
             let costs =
                 costs::explain(target, &self.net, history, &*self.workload, nodes, &mut journal)?;
-            explanation.reasons.push(Box::new(costs));
+            reasons.push(Box::new(costs));
         }
-        explanation.reasons.extend(further);
-        explanation.reasons = one_of_each_first(explanation.reasons, |reason| reason.noun());
-        Ok(explanation)
+        Ok(reasons)
+    }
+
+    fn missed_target(&self, name: &str) -> Option<&Target> {
+        self.targets
+            .iter()
+            .find(|target| target.name == name && target.verdict() == Verdict::Invalid)
     }
 
     /// Like [`Self::explain_stored`], for a journal that can be read only once.
