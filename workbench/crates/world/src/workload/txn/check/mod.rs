@@ -56,6 +56,7 @@ use std::time::Duration;
 use self::analysis::{Analysis, analyse};
 use self::anomaly::{Anomaly, CycleKind};
 use self::elle::Writer;
+use self::evidence::Evidence;
 use self::judgement::{ModelJudgement, judge, order};
 use self::levels::Levels;
 use self::replication::Replication;
@@ -96,43 +97,33 @@ pub struct TransactionResults {
 /// An empty dependency graph leaves nothing to check, so it is normally reported as an anomaly. In a scenario, an empty
 /// graph is reported only if a node also sent a wrong reply.
 pub fn check(objects: Objects, input: &Input, is_scenario: bool) -> TransactionResults {
+    let Input { nodes, history, .. } = *input;
     let models = input.options.consistency_models();
-    let mut analysis = analyse(input.history, objects, order(&models));
+    let mut analysis = analyse(history, objects, order(&models));
+
     let max_staleness = input.options.max_staleness.map(Duration::from_millis);
     let Replication { anomalies, staleness, never_shown } =
-        replication::check(input.history, &analysis.transactions, objects, max_staleness);
-    let readers = if final_reader::is_recorded(input.history) { 1 } else { nodes_to_read(input) };
-    let endings = final_state::check(input.history, &analysis.transactions, objects, readers);
-    let final_reads = (endings.read + endings.unread > 0).then(|| endings.to_string());
-    for (anomaly, evidence) in anomalies.into_iter().chain(endings.anomalies) {
-        if !evidence.is_empty() {
-            analysis.anomalies.entry(anomaly).or_default().extend(evidence);
-        }
-    }
-    if analysis.anomalies.contains_key(&Anomaly::Cycle(CycleKind::Writes, None)) {
-        analysis.anomalies.remove(&Anomaly::CycleExists(CycleKind::Writes, None));
-    }
-    if is_scenario
-        && !Anomaly::WRONG_REPLIES.iter().any(|wrong| analysis.anomalies.contains_key(wrong))
-    {
-        analysis.anomalies.remove(&Anomaly::EmptyGraph);
-    }
+        replication::check(history, &analysis.transactions, objects, max_staleness);
+    add_anomalies(&mut analysis, anomalies);
+
+    let readers = if final_reader::is_recorded(history) { 1 } else { nodes_to_read(input) };
+    let final_state = final_state::check(history, &analysis.transactions, objects, readers);
+    let has_final_reads = final_state.read + final_state.unread > 0;
+    let final_reads = has_final_reads.then(|| final_state.to_string());
+    add_anomalies(&mut analysis, final_state.anomalies);
+
+    remove_needless_anomalies(&mut analysis, is_scenario);
     let judgement = judge(&analysis, objects, &models, input.strict);
-    let (nodes, history, transactions) = (input.nodes, input.history, &analysis.transactions);
-    let writer = Writer { nodes, history, transactions, objects };
+
+    let writer = Writer { nodes, history, transactions: &analysis.transactions, objects };
     let entries = judgement.reported.iter().map(|anomaly| {
-        let evidence = &analysis.anomalies[anomaly];
-        let entries =
-            evidence.iter().take(MAX_ENTRIES).map(|evidence| writer.write(*anomaly, evidence));
-        (
-            anomaly.name(),
-            if *anomaly == Anomaly::EmptyGraph { Edn::Bool(true) } else { Edn::list(entries) },
-        )
+        (anomaly.name(), examples_as_edn(*anomaly, &analysis.anomalies[anomaly], &writer))
     });
     let entries = Edn::map(entries);
-    let name = |node: usize| nodes[node].to_owned();
-    let never_shown = never_shown.into_iter().map(|(writer, reader)| (name(writer), name(reader)));
-    let never_shown = never_shown.collect();
+    let never_shown = never_shown
+        .into_iter()
+        .map(|(writer, reader)| (nodes[writer].to_owned(), nodes[reader].to_owned()))
+        .collect();
     TransactionResults {
         objects,
         models,
@@ -144,6 +135,35 @@ pub fn check(objects: Objects, input: &Input, is_scenario: bool) -> TransactionR
         never_shown,
         entries,
     }
+}
+
+/// Adds what another check has found. An anomaly without evidence didn't occur.
+fn add_anomalies(analysis: &mut Analysis, anomalies: Vec<(Anomaly, Vec<Evidence>)>) {
+    for (anomaly, evidence) in anomalies {
+        if !evidence.is_empty() {
+            analysis.anomalies.entry(anomaly).or_default().extend(evidence);
+        }
+    }
+}
+
+fn remove_needless_anomalies(analysis: &mut Analysis, is_scenario: bool) {
+    let anomalies = &mut analysis.anomalies;
+    // An example of a write cycle says more than the fact that one exists.
+    if anomalies.contains_key(&Anomaly::Cycle(CycleKind::Writes, None)) {
+        anomalies.remove(&Anomaly::CycleExists(CycleKind::Writes, None));
+    }
+    // A scenario may be too small to have any dependencies.
+    if is_scenario && !Anomaly::WRONG_REPLIES.iter().any(|wrong| anomalies.contains_key(wrong)) {
+        anomalies.remove(&Anomaly::EmptyGraph);
+    }
+}
+
+/// An anomaly's value in `results.edn`: a list of its first examples.
+fn examples_as_edn(anomaly: Anomaly, examples: &[Evidence], writer: &Writer) -> Edn {
+    if anomaly == Anomaly::EmptyGraph {
+        return Edn::Bool(true);
+    }
+    Edn::list(examples.iter().take(MAX_ENTRIES).map(|example| writer.write(anomaly, example)))
 }
 
 /// How many nodes should answer the final reads. Spares and destroyed nodes aren't read.

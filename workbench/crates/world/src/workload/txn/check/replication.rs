@@ -6,12 +6,11 @@ use std::time::Duration;
 
 use super::anomaly::Anomaly;
 use super::evidence::Evidence;
-use super::transaction::{Access, MicroOperation, StepId, Transaction, Transactions};
-use crate::compact::CollectCompact;
+use super::transaction::{Access, KeyId, MicroOperation, StepId, Transaction, Transactions};
 use crate::record::absences::{Absence, absences};
 use crate::record::clocks::CLOCK;
-use crate::record::history::{History, Kind, Process};
-use crate::record::holds::held_links;
+use crate::record::history::{Event, History, Kind, Process};
+use crate::record::holds::{HeldLink, held_links};
 use crate::record::serving::first_probe;
 use crate::time::Time;
 use crate::workload::txn::objects::Objects;
@@ -43,50 +42,98 @@ pub fn check(
     objects: Objects,
     max_staleness: Option<Duration>,
 ) -> Replication {
-    let known = &transactions.known;
-    let mut shown = BTreeSet::new();
-    let mut unwritten = vec![];
-    for (read, _, values) in transactions.reads() {
-        let reader = transactions.all[read.transaction].node;
-        let values = || values.iter().filter(|value| !known.is_initial(**value));
-        let writers = values().filter_map(|value| known.values[*value].writer);
-        shown.extend(writers.map(|writer| (transactions.all[writer].node, reader)));
-        if values().any(|value| known.values[*value].writer.is_none()) {
-            unwritten.push(Evidence::Unwritten(read));
+    let sources = ValueSources::find(transactions);
+    let reads = Reads::find(history, transactions, max_staleness.unwrap_or(MAX_STALENESS));
+    let never_shown = never_shown(&writing_nodes(history, transactions), &reads, &sources);
+
+    let mut missing_writes = vec![];
+    if let Some(max_staleness) = max_staleness {
+        for &NullRead { read, writer, since, lag } in &reads.missing {
+            if lag > max_staleness {
+                missing_writes.push(Evidence::Missing { read, writer, since });
+            }
         }
+        for &(writer, reader) in &never_shown {
+            missing_writes.push(Evidence::NeverShown { writer, reader });
+        }
+        missing_writes.extend(own_writes_missed(transactions, objects));
     }
-    let Reads { missing, settled } =
-        reads(history, transactions, max_staleness.unwrap_or(MAX_STALENESS));
-    let is_write = |step: &MicroOperation| matches!(step.access, Access::Write(_));
-    let writers = transactions.ok().filter(|(_, ok)| ok.requested.iter().any(is_write));
-    // Nobody reads what the serving check writes, because its probes come last.
-    let probe = first_probe(history).and_then(|first| history.operations().get(first));
-    let writers = writers.filter(|(_, ok)| probe.is_none_or(|probe| ok.invoked < probe.invoked));
-    let writers: BTreeSet<usize> = writers.map(|(_, ok)| ok.node).collect_compact();
-    let readers = settled.into_iter().filter(|(_, reads)| *reads >= MIN_READS);
-    let pairs = readers.flat_map(|(reader, _)| writers.iter().map(move |writer| (*writer, reader)));
-    let never_shown = pairs.filter(|pair| pair.0 != pair.1 && !shown.contains(pair));
-    let never_shown: Vec<_> = never_shown.collect();
-    let lag = |(read, _, since): &(StepId, usize, Time)| {
-        history.events()[transactions.all[read.transaction].invoked].time.since(*since)
-    };
-    let is_too_long =
-        |missing: &&(StepId, usize, Time)| max_staleness.is_some_and(|max| lag(missing) > max);
-    let evidence = missing.iter().filter(is_too_long);
-    let evidence = evidence.map(|&(read, writer, since)| Evidence::Missing { read, writer, since });
-    let silent = never_shown.iter().filter(|_| max_staleness.is_some());
-    let silent = silent.map(|&(writer, reader)| Evidence::NeverShown { writer, reader });
-    let own = own_writes_missed(transactions, objects).filter(|_| max_staleness.is_some());
+
     let altered = transactions.ok().filter(|(_, ok)| is_altered(ok));
     Replication {
         anomalies: vec![
             (Anomaly::AlteredReply, altered.map(|(index, _)| Evidence::Altered(index)).collect()),
-            (Anomaly::UnwrittenValue, unwritten),
-            (Anomaly::MissingWrite, evidence.chain(silent).chain(own).collect()),
+            (Anomaly::UnwrittenValue, sources.unwritten),
+            (Anomaly::MissingWrite, missing_writes),
         ],
-        staleness: missing.iter().map(lag).max().unwrap_or_default(),
+        staleness: reads.missing.iter().map(|read| read.lag).max().unwrap_or_default(),
         never_shown,
     }
+}
+
+/// Where the values that reads returned came from.
+#[derive(Default)]
+struct ValueSources {
+    /// Pairs of nodes `(writer, reader)` in which the reader returned a value that was written at the writer.
+    shown: BTreeSet<(usize, usize)>,
+    /// The reads that returned a value that no client wrote.
+    unwritten: Vec<Evidence>,
+}
+
+impl ValueSources {
+    fn find(transactions: &Transactions) -> ValueSources {
+        let known = &transactions.known;
+        let mut sources = ValueSources::default();
+        for (read, _, values) in transactions.reads() {
+            let reader = transactions.all[read.transaction].node;
+            let mut has_unwritten = false;
+            for &value in values.iter().filter(|value| !known.is_initial(**value)) {
+                if let Some(writer) = known.values[value].writer {
+                    sources.shown.insert((transactions.all[writer].node, reader));
+                } else {
+                    has_unwritten = true;
+                }
+            }
+            if has_unwritten {
+                sources.unwritten.push(Evidence::Unwritten(read));
+            }
+        }
+        sources
+    }
+}
+
+/// The nodes that acknowledged a write which other nodes had the chance to return.
+fn writing_nodes(history: &History, transactions: &Transactions) -> BTreeSet<usize> {
+    // Nobody reads what the serving check writes, because its probes come last.
+    let first_probe = first_probe(history).and_then(|first| history.operations().get(first));
+    let mut nodes = BTreeSet::new();
+    for (_, ok) in transactions.ok() {
+        let has_write = ok.requested.iter().any(|step| matches!(step.access, Access::Write(_)));
+        if has_write && first_probe.is_none_or(|probe| ok.invoked < probe.invoked) {
+            nodes.insert(ok.node);
+        }
+    }
+    nodes
+}
+
+/// The pairs of nodes `(writer, reader)` in which the reader returned many values, but none from the writer.
+fn never_shown(
+    writers: &BTreeSet<usize>,
+    reads: &Reads,
+    sources: &ValueSources,
+) -> Vec<(usize, usize)> {
+    let mut pairs = vec![];
+    for (&reader, &settled_reads) in &reads.settled {
+        if settled_reads < MIN_READS {
+            continue;
+        }
+        for &writer in writers {
+            if writer != reader && !sources.shown.contains(&(writer, reader)) {
+                pairs.push((writer, reader));
+            }
+        }
+    }
+    pairs
 }
 
 /// Finds reads that returned null after their own transaction wrote the key. Such a read is always wrong: another
@@ -127,73 +174,169 @@ pub fn first_mismatch(requested: &[MicroOperation], replied: &[MicroOperation]) 
 }
 
 /// A summary of the reads in a history. A read is included only if it is its transaction's first access to the key.
+#[derive(Default)]
 struct Reads {
-    /// The reads that returned null after an acknowledged write, as `(read, writer, since)`. See [`Evidence::Missing`].
-    missing: Vec<(StepId, usize, Time)>,
+    missing: Vec<NullRead>,
     /// For each node, the number of reads that returned a non-null value. A read counts only if the network had been
     /// healthy for longer than `max_staleness`.
     settled: BTreeMap<usize, usize>,
 }
 
-fn reads(history: &History, transactions: &Transactions, max_staleness: Duration) -> Reads {
-    let mut at_event = vec![None; history.events().len()];
-    // Final reads are checked separately.
-    for (index, ok) in transactions.ok().filter(|(_, ok)| !ok.is_final) {
-        for event in [Some(ok.invoked), ok.completed].into_iter().flatten() {
-            at_event[event] = Some(index);
-        }
-    }
-    // For each key, the first acknowledged write at each node.
-    let mut written: Vec<BTreeMap<usize, (Time, usize)>> =
-        vec![BTreeMap::new(); transactions.known.keys.len()];
-    let absences = absences(history);
-    let holds = held_links(history);
-    let (mut is_partitioned, mut is_whole, mut healed) = (false, true, Time::ZERO);
-    let mut reads = Reads { missing: vec![], settled: BTreeMap::new() };
-    for (event, transaction) in history.events().iter().zip(at_event) {
-        if event.process == Process::Nemesis && event.f != CLOCK {
-            is_partitioned =
-                event.f == "start-partition" || (is_partitioned && event.f != "stop-partition");
-            let is_any_out = absences.iter().any(|absence| match absence {
-                Absence::Outage(outage) => {
-                    outage.meets(event.time, event.time) && outage.until != Some(event.time)
-                }
-                // The remaining members must replicate without a destroyed node.
-                Absence::Destruction { .. } => false,
-            });
-            let releases = holds.iter().filter(|hold| hold.at <= event.time).map(|hold| hold.until);
-            (is_whole, healed) =
-                (!is_partitioned && !is_any_out, releases.fold(event.time, Time::max));
-        }
-        let Some(transaction) = transaction else { continue };
-        let ok = &transactions.all[transaction];
-        let mut keys = BTreeSet::new();
-        for (step, operation) in ok.steps().iter().enumerate() {
-            let is_first = keys.insert(operation.key);
-            let written = &mut written[operation.key];
-            match &operation.access {
-                Access::Write(_) if event.kind == Kind::Ok => {
-                    written.entry(ok.node).or_insert((event.time, transaction));
-                }
-                Access::Read(shown) if event.kind == Kind::Invoke && is_first => {
-                    let version = transactions.known.version(operation.key, shown);
-                    if !transactions.known.is_initial(version) {
-                        let is_settled = is_whole && event.time.since(healed) > max_staleness;
-                        *reads.settled.entry(ok.node).or_default() += usize::from(is_settled);
-                        continue;
-                    }
-                    let since = written.iter().filter_map(|(node, &(acknowledged, writer))| {
-                        match *node == ok.node {
-                            true => Some((acknowledged, writer)),
-                            false => is_whole.then_some((acknowledged.max(healed), writer)),
-                        }
-                    });
-                    let step = StepId { transaction, step };
-                    reads.missing.extend(since.min().map(|(since, writer)| (step, writer, since)));
-                }
+/// A read that returned null after an acknowledged write. See [`Evidence::Missing`].
+struct NullRead {
+    read: StepId,
+    /// The transaction that had written the key.
+    writer: usize,
+    /// When the reading node could first have known of the write.
+    since: Time,
+    /// The time from `since` to the start of the read.
+    lag: Duration,
+}
+
+impl Reads {
+    /// Goes through the history in order, and compares each read with the writes that were acknowledged before it.
+    fn find(history: &History, transactions: &Transactions, max_staleness: Duration) -> Reads {
+        let mut scan = ReadScan {
+            transactions,
+            max_staleness,
+            health: ClusterHealth::new(history),
+            first_writes: vec![BTreeMap::new(); transactions.known.keys.len()],
+            reads: Reads::default(),
+        };
+        for (event, transaction) in
+            history.events().iter().zip(transaction_of_each_event(history, transactions))
+        {
+            if event.process == Process::Nemesis && event.f != CLOCK {
+                scan.health.update(event);
+            }
+            match (transaction, event.kind) {
+                (Some(transaction), Kind::Invoke) => scan.note_reads(transaction, event.time),
+                (Some(transaction), Kind::Ok) => scan.note_writes(transaction, event.time),
                 _ => {}
             }
         }
+        scan.reads
     }
-    reads
+}
+
+/// For each event, the successful transaction that it starts or completes. Final reads are checked separately.
+fn transaction_of_each_event(history: &History, transactions: &Transactions) -> Vec<Option<usize>> {
+    let mut by_event = vec![None; history.events().len()];
+    for (index, ok) in transactions.ok().filter(|(_, ok)| !ok.is_final) {
+        by_event[ok.invoked] = Some(index);
+        if let Some(completed) = ok.completed {
+            by_event[completed] = Some(index);
+        }
+    }
+    by_event
+}
+
+/// The state of [`Reads::find`] at one point of the history.
+struct ReadScan<'a> {
+    transactions: &'a Transactions,
+    max_staleness: Duration,
+    health: ClusterHealth,
+    /// For each key and node, the first acknowledged write: its time and its transaction.
+    first_writes: Vec<BTreeMap<usize, (Time, usize)>>,
+    reads: Reads,
+}
+
+impl ReadScan<'_> {
+    fn note_writes(&mut self, transaction: usize, acknowledged: Time) {
+        let ok = &self.transactions.all[transaction];
+        for step in ok.steps() {
+            if let Access::Write(_) = step.access {
+                self.first_writes[step.key].entry(ok.node).or_insert((acknowledged, transaction));
+            }
+        }
+    }
+
+    fn note_reads(&mut self, transaction: usize, invoked: Time) {
+        let known = &self.transactions.known;
+        let ok = &self.transactions.all[transaction];
+        let mut accessed_keys = BTreeSet::new();
+        for (step, MicroOperation { key, access }) in ok.steps().iter().enumerate() {
+            let is_first_access = accessed_keys.insert(*key);
+            let Access::Read(shown) = access else { continue };
+            if !is_first_access {
+                continue;
+            }
+
+            let is_null = known.is_initial(known.version(*key, shown));
+            if is_null {
+                if let Some((since, writer)) = self.first_knowable_write(*key, ok.node) {
+                    let read = StepId { transaction, step };
+                    self.reads.missing.push(NullRead {
+                        read,
+                        writer,
+                        since,
+                        lag: invoked.since(since),
+                    });
+                }
+            } else if self.health.is_whole && invoked.since(self.health.healed) > self.max_staleness
+            {
+                *self.reads.settled.entry(ok.node).or_default() += 1;
+            }
+        }
+    }
+
+    /// When `reader` could first have known of a write to `key`, and the transaction of that write. A node knows its
+    /// own writes at once. Other nodes' writes count only while the cluster is whole, and only from when it healed.
+    fn first_knowable_write(&self, key: KeyId, reader: usize) -> Option<(Time, usize)> {
+        let knowable =
+            self.first_writes[key].iter().filter_map(|(&node, &(acknowledged, writer))| {
+                if node == reader {
+                    Some((acknowledged, writer))
+                } else if self.health.is_whole {
+                    Some((acknowledged.max(self.health.healed), writer))
+                } else {
+                    None
+                }
+            });
+        knowable.min()
+    }
+}
+
+/// Follows the faults that can delay replication.
+struct ClusterHealth {
+    absences: Vec<Absence>,
+    holds: Vec<HeldLink>,
+    is_partitioned: bool,
+    /// Whether there is no partition, and no node is killed or paused.
+    is_whole: bool,
+    /// When the latest fault started or ended. If links are held beyond that time, when the last of them is released.
+    healed: Time,
+}
+
+impl ClusterHealth {
+    fn new(history: &History) -> ClusterHealth {
+        ClusterHealth {
+            absences: absences(history),
+            holds: held_links(history),
+            is_partitioned: false,
+            is_whole: true,
+            healed: Time::ZERO,
+        }
+    }
+
+    /// Takes the next event of the nemesis into account.
+    fn update(&mut self, event: &Event) {
+        if event.f == "start-partition" {
+            self.is_partitioned = true;
+        } else if event.f == "stop-partition" {
+            self.is_partitioned = false;
+        }
+        self.is_whole = !self.is_partitioned && !self.is_any_node_out(event.time);
+
+        let started_holds = self.holds.iter().filter(|hold| hold.at <= event.time);
+        self.healed = started_holds.map(|hold| hold.until).fold(event.time, Time::max);
+    }
+
+    fn is_any_node_out(&self, time: Time) -> bool {
+        self.absences.iter().any(|absence| match absence {
+            Absence::Outage(outage) => outage.meets(time, time) && outage.until != Some(time),
+            // The remaining members must replicate without a destroyed node.
+            Absence::Destruction { .. } => false,
+        })
+    }
 }
