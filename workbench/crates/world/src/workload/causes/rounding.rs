@@ -20,21 +20,17 @@ pub const LOOK_ROUNDED: &str = "are above 2^53 and look rounded to 64-bit floats
 /// Whether `values` contain at least one number above 2^53, and every such number looks rounded. Returns false if all
 /// of these numbers could be exact timestamps.
 pub fn look_rounded<'a>(values: impl IntoIterator<Item = &'a JsonValue>) -> bool {
-    let large: Vec<(&str, f64)> = values.into_iter().flat_map(large_numbers).collect();
-    let is_shortest =
-        |&(text, float): &(&str, f64)| text.contains(['.', 'e', 'E']) || text == float.to_string();
-    let is_exact = |&(text, float): &(&str, f64)| text == format!("{float:.0}");
-    // An ID such as `timestamp << 22` ends in many zero bits, so it can pass `is_exact` without having been rounded.
-    // To exclude such IDs, look at the float's last bit. It is 0 for them, but 1 for about half of all rounded numbers.
-    let uses_last_bit = |(_, float): &(&str, f64)| float.to_bits() % 2 == 1;
-    // A nanosecond timestamp ends in 000 if the clock ticks only once per microsecond or millisecond. It can then look
-    // rounded even though it is exact. Nanosecond timestamps stay below 2^62 until the year 2116.
-    let may_be_timestamp = |(text, _): &(&str, f64)| {
-        text.parse::<u64>().is_ok_and(|nanos| nanos < (1 << 62) && nanos.is_multiple_of(1000))
-    };
-    !large.iter().all(may_be_timestamp)
-        && (large.iter().all(is_shortest)
-            || large.iter().all(is_exact) && large.iter().any(uses_last_bit))
+    let numbers: Vec<LargeNumber> = values.into_iter().flat_map(large_numbers).collect();
+    if numbers.iter().all(LargeNumber::may_be_timestamp) {
+        return false;
+    }
+    if numbers.iter().all(LargeNumber::is_printed_like_a_float) {
+        return true;
+    }
+    // An ID such as `timestamp << 22` ends in many zero bits, so a float can hold it without any rounding. To exclude
+    // such IDs, look at the float's last bit. It is 0 for them, but 1 for about half of all rounded numbers.
+    numbers.iter().all(LargeNumber::equals_its_float)
+        && numbers.iter().any(LargeNumber::uses_last_bit)
 }
 
 /// Whether a value contains a number above 2^53.
@@ -45,19 +41,52 @@ pub fn is_large(value: &JsonValue) -> bool {
 /// Whether a number above 2^53 was rounded: its digits differ in `sent` and `returned`, but both give the same float.
 pub fn was_rounded(sent: &JsonValue, returned: &JsonValue) -> bool {
     let mut pairs = large_numbers(sent).into_iter().zip(large_numbers(returned));
-    pairs.any(|(sent, returned)| sent.0 != returned.0 && sent.1 == returned.1)
+    pairs.any(|(sent, returned)| sent.text != returned.text && sent.float == returned.float)
 }
 
-/// The numbers above 2^53 anywhere in a value, each as text and as the nearest float.
-fn large_numbers(value: &JsonValue) -> Vec<(&str, f64)> {
-    let (mut rest, mut large) = (vec![JsonKey::from(value)], vec![]);
-    while let Some(part) = rest.pop() {
+/// A number above 2^53.
+struct LargeNumber<'a> {
+    /// The number as the node wrote it.
+    text: &'a str,
+    /// The nearest float.
+    float: f64,
+}
+
+impl LargeNumber<'_> {
+    /// Whether the text has a fraction or an exponent, or is the float with the fewest significant digits.
+    fn is_printed_like_a_float(&self) -> bool {
+        self.text.contains(['.', 'e', 'E']) || self.text == self.float.to_string()
+    }
+
+    fn equals_its_float(&self) -> bool {
+        self.text == format!("{:.0}", self.float)
+    }
+
+    fn uses_last_bit(&self) -> bool {
+        self.float.to_bits() % 2 == 1
+    }
+
+    /// A nanosecond timestamp ends in 000 if the clock ticks only once per microsecond or millisecond. It can then look
+    /// rounded even though it is exact. Nanosecond timestamps stay below 2^62 until the year 2116.
+    fn may_be_timestamp(&self) -> bool {
+        self.text.parse::<u64>().is_ok_and(|nanos| nanos < (1 << 62) && nanos.is_multiple_of(1000))
+    }
+}
+
+/// The numbers above 2^53 anywhere in a value.
+fn large_numbers(value: &JsonValue) -> Vec<LargeNumber<'_>> {
+    let mut large = vec![];
+    let mut unvisited = vec![JsonKey::from(value)];
+    while let Some(part) = unvisited.pop() {
         match part {
-            JsonKey::Array(items) => rest.extend(items),
-            JsonKey::Object(fields) => rest.extend(fields.into_values()),
+            JsonKey::Array(items) => unvisited.extend(items),
+            JsonKey::Object(fields) => unvisited.extend(fields.into_values()),
             JsonKey::Number(number) => {
-                let float = number.text.parse().ok().filter(|float: &f64| float.abs() >= MAX_EXACT);
-                large.extend(float.map(|float| (number.text, float)));
+                if let Ok(float) = number.text.parse::<f64>()
+                    && float.abs() >= MAX_EXACT
+                {
+                    large.push(LargeNumber { text: number.text, float });
+                }
             }
             _ => {}
         }

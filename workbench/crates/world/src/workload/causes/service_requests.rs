@@ -63,53 +63,105 @@ pub fn read(
     journal: &mut dyn BufRead,
     between_nodes: &mut dyn FnMut(MessageRef),
 ) -> io::Result<Vec<ServiceRequest>> {
-    let mut requests: Vec<ServiceRequest> = vec![];
-    // The unanswered requests. Each entry is a queue, because a request and its duplicate may arrive at the same time.
-    let mut open: IndexMap<_, VecDeque<_>> = IndexMap::default();
-    let mut replies = IndexSet::default();
+    let mut calls = ServiceCalls::default();
     read_messages(nodes, journal, &mut |message| match (message.src, message.dest) {
         (Endpoint::Node(_), Endpoint::Node(_)) => between_nodes(message),
         (Endpoint::Node(node), Endpoint::Service(service)) if WITH_ONE_STATE.contains(&service) => {
-            let Ok(body) = Fields::read(message.body.get()) else { return };
-            if let Some(at) = message.delivered() {
-                let pairing = (node, service, field(&body, "msg_id").to_string(), at);
-                open.entry(pairing)
-                    .or_default()
-                    .push_back((requests.len(), message.body.to_owned()));
-            }
-            requests.push(ServiceRequest {
-                id: message.id,
-                node: nodes[node].to_owned(),
-                key: (service.name().to_owned(), JsonValue::of(field(&body, "key"))),
-                sent: message.sent,
-                at: message.delivered().unwrap_or(message.sent),
-                replied: None,
-                reply_position: 0,
-                done: Done::Nothing,
-                value: None,
-                expected: body.get("from").map(JsonValue::of),
-            });
+            calls.add_request(node, service, message, nodes);
         }
-        // If a reply was duplicated, use only its first copy.
-        (Endpoint::Service(service), Endpoint::Node(node)) if replies.insert(message.id) => {
-            let Ok(body) = Fields::read(message.body.get()) else { return };
-            // A service replies at once, so the reply's send time is the request's arrival time.
-            let pairing = (node, service, field(&body, "in_reply_to").to_string(), message.sent);
-            let Some(mut copies) = open.swap_remove(&pairing) else { return };
-            let Some((index, request)) = copies.pop_front() else { return };
-            if !copies.is_empty() {
-                open.insert(pairing, copies);
-            }
-            let Ok(request) = Fields::read(request.get()) else { return };
-            let replied = message.delivered();
-            let (done, value) = outcome(&request, &body, replied.is_some());
-            let request = &mut requests[index];
-            (request.replied, request.done, request.value) = (replied, done, value);
-            request.reply_position = replies.len();
+        (Endpoint::Service(service), Endpoint::Node(node)) => {
+            calls.add_reply(node, service, message)
         }
         _ => {}
     })?;
-    Ok(requests)
+    Ok(calls.requests)
+}
+
+/// The requests and replies that have been read so far.
+#[derive(Default)]
+struct ServiceCalls {
+    requests: Vec<ServiceRequest>,
+    /// The unanswered requests. Each entry is a queue, because a request and its duplicate may arrive at the same time.
+    open: IndexMap<CallId, VecDeque<OpenCall>>,
+    /// The message IDs of the replies.
+    replies: IndexSet<u64>,
+}
+
+/// What a request and its reply have in common.
+#[derive(PartialEq, Eq, Hash)]
+struct CallId {
+    node: usize,
+    service: Service,
+    msg_id: String,
+    /// When the request arrived. A service replies at once, so this is also when the reply was sent.
+    executed: Time,
+}
+
+struct OpenCall {
+    /// The request's index in `ServiceCalls::requests`.
+    index: usize,
+    body: Box<RawValue>,
+}
+
+impl ServiceCalls {
+    /// Adds a request, whose outcome is `Done::Nothing` until its reply is found.
+    fn add_request(
+        &mut self,
+        node: usize,
+        service: Service,
+        message: MessageRef,
+        nodes: &NodeNames,
+    ) {
+        let Ok(body) = Fields::read(message.body.get()) else { return };
+        if let Some(executed) = message.delivered() {
+            let id = CallId { node, service, msg_id: field(&body, "msg_id").to_string(), executed };
+            let call = OpenCall { index: self.requests.len(), body: message.body.to_owned() };
+            self.open.entry(id).or_default().push_back(call);
+        }
+
+        self.requests.push(ServiceRequest {
+            id: message.id,
+            node: nodes[node].to_owned(),
+            key: (service.name().to_owned(), JsonValue::of(field(&body, "key"))),
+            sent: message.sent,
+            at: message.delivered().unwrap_or(message.sent),
+            replied: None,
+            reply_position: 0,
+            done: Done::Nothing,
+            value: None,
+            expected: body.get("from").map(JsonValue::of),
+        });
+    }
+
+    /// Fills in the outcome of the request that `message` answers. Only the first copy of a duplicated reply counts.
+    fn add_reply(&mut self, node: usize, service: Service, message: MessageRef) {
+        let is_first_copy = self.replies.insert(message.id);
+        if !is_first_copy {
+            return;
+        }
+
+        let Ok(reply_body) = Fields::read(message.body.get()) else { return };
+        let msg_id = field(&reply_body, "in_reply_to").to_string();
+        let id = CallId { node, service, msg_id, executed: message.sent };
+        let Some(call) = self.take_open(id) else { return };
+        let Ok(request_body) = Fields::read(call.body.get()) else { return };
+
+        let request = &mut self.requests[call.index];
+        request.replied = message.delivered();
+        request.reply_position = self.replies.len();
+        (request.done, request.value) =
+            outcome(&request_body, &reply_body, request.replied.is_some());
+    }
+
+    /// Removes and returns the first unanswered copy of a request.
+    fn take_open(&mut self, id: CallId) -> Option<OpenCall> {
+        let mut copies = self.open.swap_remove(&id)?;
+        let first = copies.pop_front();
+        if !copies.is_empty() {
+            self.open.insert(id, copies);
+        }
+        first
+    }
 }
 
 /// Gets a field. Like the services, treats a missing field as null.

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use self::adds::Adds;
 use self::clue::Clue;
 use self::deltas::Deltas;
-use self::keys::{Keys, Reset};
+use self::keys::{Keys, ReaderView, Reset};
 use super::check::{CounterResults, WrongSum, whole};
 use crate::compact::SortCompact;
 use crate::names::NodeNames;
@@ -61,61 +61,44 @@ pub fn explain(
     if results.errors.is_empty() {
         return Ok(vec![]);
     }
-    let mut deltas = Deltas::default();
-    let requests =
-        service_requests::read(nodes, journal, &mut |message| deltas.note(message, nodes))?;
-    let duplicated = duplicated_cas::find(&requests);
-    let trail = Trail {
-        adds: adds::find(history, nodes),
-        keys: Keys::follow(requests),
-        deltas,
-        duplicated,
-    };
-    let mut explained: Vec<(WrongRead, Vec<String>, Option<Time>)> = vec![];
+
+    let trail = Trail::read(nodes, history, journal)?;
+    let mut diagnoses: Vec<Diagnosis> = vec![];
     for wrong in results.errors.iter().take(MAX_EXPLAINED) {
-        let mut clues = trail.clues(wrong, results);
-        let off_by = results.off_by(wrong.value);
-        let mut causes = trail.duplicated_adds(wrong, results, &clues);
-        let resets = trail.resets(wrong, results, &mut clues);
-        causes.extend(resets.iter().map(|reset| reset.sentence.clone()));
-        if let more @ 1.. = causes.len().saturating_sub(MAX_CLUES) {
-            causes.truncate(MAX_CLUES);
-            causes.push(format!("and {more} more like these"));
-        }
-        if clues.is_empty() && causes.is_empty() && trail.only_grows() {
-            clues.extend(went_back(wrong, results, nodes, history));
-            clues.extend(trail.cut_off(wrong, -off_by).filter(|_| clues.is_empty()));
-        }
-        let more_clues = clues.len().saturating_sub(MAX_CLUES);
-        clues.truncate(MAX_CLUES);
-        let (node, value) = (wrong.node.clone(), wrong.value);
-        let has_cause = !clues.is_empty() || !causes.is_empty();
-        let same = |(other, other_causes, _): &&mut (WrongRead, Vec<String>, _)| {
-            other.value == value && other.clues == clues && *other_causes == causes
-        };
-        match explained.iter_mut().find(same) {
-            Some((other, ..)) if has_cause => other.nodes.push((node, wrong.completion.time)),
-            _ => {
-                let read = WrongRead {
-                    nodes: vec![(node, wrong.completion.time)],
-                    value,
-                    acceptable: results.acceptable_in_words(),
-                    off_by,
-                    between: results.is_between(value),
-                    clues,
-                    more_clues,
-                };
-                explained.push((read, causes, resets.first().map(|reset| reset.at)));
-            }
+        let diagnosis = trail.diagnose(wrong, results, nodes, history);
+        match diagnoses.iter_mut().find(|earlier| earlier.has_same_cause(&diagnosis)) {
+            Some(earlier) => earlier.read.nodes.extend(diagnosis.read.nodes),
+            None => diagnoses.push(diagnosis),
         }
     }
-    let explained = explained.into_iter().map(|(mut read, causes, at)| {
-        read.nodes.sort_compact_by_key(|(node, _)| nodes.place(node));
-        let mut annotated = Annotated::new(read, causes);
-        annotated.at = at;
-        annotated
-    });
-    Ok(explained.collect())
+    Ok(diagnoses.into_iter().map(|diagnosis| diagnosis.into_reason(nodes)).collect())
+}
+
+/// A wrong sum, and everything that was found out about its cause.
+struct Diagnosis {
+    read: WrongRead,
+    /// Sentences about duplicated `cas` requests, and about writes that set the counter back.
+    causes: Vec<String>,
+    /// When the counter was first set back, if it was.
+    first_reset: Option<Time>,
+}
+
+impl Diagnosis {
+    /// Whether both reads returned the same sum, for the same known reason.
+    fn has_same_cause(&self, other: &Diagnosis) -> bool {
+        let has_cause = !self.read.clues.is_empty() || !self.causes.is_empty();
+        has_cause
+            && self.read.value == other.read.value
+            && self.read.clues == other.read.clues
+            && self.causes == other.causes
+    }
+
+    fn into_reason(mut self, nodes: &NodeNames) -> Annotated {
+        self.read.nodes.sort_compact_by_key(|(node, _)| nodes.place(node));
+        let mut reason = Annotated::new(self.read, self.causes);
+        reason.at = self.first_reset;
+        reason
+    }
 }
 
 /// The clients' adds, and the evidence of what the nodes did with them.
@@ -126,45 +109,138 @@ struct Trail<'a> {
     duplicated: Vec<DuplicatedCas>,
 }
 
-impl Trail<'_> {
+impl<'a> Trail<'a> {
+    fn read(
+        nodes: &'a NodeNames,
+        history: &'a History,
+        journal: &mut dyn BufRead,
+    ) -> io::Result<Trail<'a>> {
+        let mut deltas = Deltas::default();
+        let requests =
+            service_requests::read(nodes, journal, &mut |message| deltas.note(message, nodes))?;
+        let duplicated = duplicated_cas::find(&requests);
+        Ok(Trail {
+            adds: adds::find(history, nodes),
+            keys: Keys::follow(requests),
+            deltas,
+            duplicated,
+        })
+    }
+
+    /// Looks for the cause of one wrong read.
+    fn diagnose(
+        &self,
+        wrong: &WrongSum,
+        results: &CounterResults,
+        nodes: &NodeNames,
+        history: &History,
+    ) -> Diagnosis {
+        let off_by = results.off_by(wrong.value);
+        let mut clues = self.clues(wrong, results);
+        let mut causes = self.duplicated_adds(wrong, results, &clues);
+        let resets = self.resets(wrong, results, &mut clues);
+        causes.extend(resets.iter().map(|reset| reset.sentence.clone()));
+
+        // Weaker clues are a last resort, and hold only if no client subtracts.
+        if clues.is_empty() && causes.is_empty() && self.only_grows() {
+            let weak_clue =
+                went_back(wrong, results, nodes, history).or_else(|| self.cut_off(wrong, -off_by));
+            clues.extend(weak_clue);
+        }
+
+        let more_causes = causes.len().saturating_sub(MAX_CLUES);
+        if more_causes > 0 {
+            causes.truncate(MAX_CLUES);
+            causes.push(format!("and {more_causes} more like these"));
+        }
+        let more_clues = clues.len().saturating_sub(MAX_CLUES);
+        clues.truncate(MAX_CLUES);
+
+        let read = WrongRead {
+            nodes: vec![(wrong.node.clone(), wrong.completion.time)],
+            value: wrong.value,
+            acceptable: results.acceptable_in_words(),
+            off_by,
+            between: results.is_between(wrong.value),
+            clues,
+            more_clues,
+        };
+        Diagnosis { read, causes, first_reset: resets.first().map(|reset| reset.at) }
+    }
+
     /// Traces a wrong sum to its source: a mistake in the node that returned it, a stale read, or a wrong stored value.
     /// Clues can mislead, because a node may compute its sum in an unexpected way. So this function prefers a set of
     /// clues that explains exactly the amount by which the sum is wrong.
     fn clues(&self, wrong: &WrongSum, results: &CounterResults) -> Vec<Clue> {
-        let WrongSum { node: reader, invocation, completion, value } = wrong;
-        let accounts = |clues: &Vec<Clue>| results.is_accounted_for(*value, clues);
-        let Some(view) = self.keys.view(reader, invocation.time, completion.time) else {
-            let (deltas, adds, at) = (&self.deltas, &self.adds, completion.time);
-            let received = |deduplicates| deltas.miscounted(reader, at, adds, deduplicates);
-            let disregarded = |deduplicates| -> Vec<Clue> {
-                let clue = deltas.disregarded(reader, at, *value, adds, deduplicates);
-                clue.into_iter().collect()
-            };
-            let both = |deduplicates| [received(deduplicates), disregarded(deduplicates)].concat();
-            let all: [&dyn Fn(bool) -> Vec<Clue>; 3] = [&received, &disregarded, &both];
-            let all = all.into_iter().flat_map(|find| [find(false), find(true)]);
-            return all.into_iter().find(accounts).unwrap_or_default();
-        };
-        let altered: Vec<Clue> = view.altered(*value).into_iter().collect();
-        let (stale, unread) = (self.keys.stale(&view), self.keys.unread(reader, &view));
-        let store = self.keys.miscounted(&view, &self.adds);
-        let all: [&[&[Clue]]; 8] = [
+        match self.keys.view(&wrong.node, wrong.invocation.time, wrong.completion.time) {
+            Some(view) => self.clues_in_service(wrong, results, &view),
+            None => self.clues_in_messages(wrong, results),
+        }
+    }
+
+    /// The clues for a node that gets its sum from a key-value service. `view` is what the node had seen there.
+    fn clues_in_service(
+        &self,
+        wrong: &WrongSum,
+        results: &CounterResults,
+        view: &ReaderView,
+    ) -> Vec<Clue> {
+        let altered = Vec::from_iter(view.altered(wrong.value));
+        let stale = self.keys.stale(view);
+        let unread = self.keys.unread(&wrong.node, view);
+        let miscounted = self.keys.miscounted(view, &self.adds);
+
+        let combinations: [&[&[Clue]]; 8] = [
             &[&altered],
             &[&stale],
             &[&unread],
             &[&unread, &stale],
-            &[&store],
-            &[&store, &stale],
+            &[&miscounted],
+            &[&miscounted, &stale],
             &[&altered, &stale],
-            &[&altered, &store, &stale],
+            &[&altered, &miscounted, &stale],
         ];
-        let found = all.into_iter().map(|clues| clues.concat()).find(accounts);
-        found.unwrap_or_else(|| {
-            // No set of clues fits exactly. Report lost updates and stale reads anyway, because they did happen.
-            let is_lost = |clue: &Clue| matches!(clue, Clue::Overwritten { .. });
-            let lost = store.into_iter().filter(is_lost);
-            lost.chain(stale.into_iter().filter(|_| altered.is_empty())).collect()
-        })
+        for combination in combinations {
+            let clues = combination.concat();
+            if results.is_accounted_for(wrong.value, &clues) {
+                return clues;
+            }
+        }
+
+        // No set of clues fits exactly. Report lost updates and stale reads anyway, because they did happen.
+        let mut clues = miscounted;
+        clues.retain(|clue| matches!(clue, Clue::Overwritten { .. }));
+        if altered.is_empty() {
+            clues.extend(stale);
+        }
+        clues
+    }
+
+    /// The clues for a node that gets its sum from other nodes' messages. Empty unless they explain the sum exactly.
+    fn clues_in_messages(&self, wrong: &WrongSum, results: &CounterResults) -> Vec<Clue> {
+        // We don't know whether the node ignores duplicate messages, so try both assumptions.
+        let (miscounted, disregarded) = self.delta_clues(wrong, false);
+        let (miscounted_deduplicated, disregarded_deduplicated) = self.delta_clues(wrong, true);
+
+        let combinations: [&[&[Clue]]; 6] = [
+            &[&miscounted],
+            &[&miscounted_deduplicated],
+            &[&disregarded],
+            &[&disregarded_deduplicated],
+            &[&miscounted, &disregarded],
+            &[&miscounted_deduplicated, &disregarded_deduplicated],
+        ];
+        let mut candidates = combinations.into_iter().map(|combination| combination.concat());
+        candidates.find(|clues| results.is_accounted_for(wrong.value, clues)).unwrap_or_default()
+    }
+
+    /// Returns two lists of clues: that the node received the wrong deltas, and that it disregarded what it received.
+    fn delta_clues(&self, wrong: &WrongSum, deduplicates: bool) -> (Vec<Clue>, Vec<Clue>) {
+        let answered = wrong.completion.time;
+        let miscounted = self.deltas.miscounted(&wrong.node, answered, &self.adds, deduplicates);
+        let disregarded =
+            self.deltas.disregarded(&wrong.node, answered, wrong.value, &self.adds, deduplicates);
+        (miscounted, Vec::from_iter(disregarded))
     }
 
     /// Describes the duplicated `cas` requests that help to explain the wrong sum. If the network duplicates a `cas`,

@@ -33,29 +33,60 @@ fn judge<'a>(
     listed: Option<i64>,
     commits: &[Commit<'a>],
 ) -> Option<WrongCommit<'a>> {
-    let is_done = |commit: &&Commit| {
-        let poll = commit.poll;
-        poll.ending() == Kind::Ok && poll.completion.index < assign.invocation.index
-    };
-    let has_started = |commit: &&Commit| commit.poll.invocation.index < assign.completion.index;
-    let done = || commits.iter().filter(is_done);
-    let in_progress = || commits.iter().filter(|commit| has_started(commit) && !is_done(commit));
-    let mut last: BTreeMap<Process, i64> = BTreeMap::new();
-    last.extend(done().map(|commit| (commit.poll.process, commit.offset)));
-    let least = last.into_values().chain(in_progress().map(|commit| commit.offset)).min();
-    if let Some(commit) = done().next_back()
-        && listed < least
+    let commits = CommitsAtRequest { request: assign, commits };
+    if let Some(latest) = commits.done().next_back()
+        && listed < commits.lowest_allowed()
     {
-        return Some(WrongCommit { assign, listed, commit: Some(*commit) });
+        return Some(WrongCommit { assign, listed, commit: Some(latest) });
     }
-    if in_progress().any(|commit| commit.poll.ending() != Kind::Ok) {
-        // A client commits as part of each poll. If the outcome is unknown, it may have committed any offset.
+
+    // A client commits as part of each poll. If the outcome is unknown, it may have committed any offset.
+    if commits.in_progress().any(|commit| commit.poll.ending() != Kind::Ok) {
         return None;
     }
+
+    let highest = commits.done().chain(commits.in_progress()).max_by_key(|commit| commit.offset);
     // If a key has no commits, a node may still list offset 0 for it.
-    let highest = done().chain(in_progress()).max_by_key(|commit| commit.offset).copied();
-    let is_too_high = listed > Some(highest.map_or(0, |commit| commit.offset));
-    is_too_high.then_some(WrongCommit { assign, listed, commit: highest })
+    let highest_allowed = highest.map_or(0, |commit| commit.offset);
+    if listed > Some(highest_allowed) {
+        return Some(WrongCommit { assign, listed, commit: highest });
+    }
+    None
+}
+
+/// A key's commits, as seen from one request for its committed offset.
+struct CommitsAtRequest<'a, 'c> {
+    request: &'a LogOperation<'a>,
+    /// In order of completion.
+    commits: &'c [Commit<'a>],
+}
+
+impl<'a> CommitsAtRequest<'a, '_> {
+    /// The commits that were acknowledged before the request was sent.
+    fn done(&self) -> impl DoubleEndedIterator<Item = Commit<'a>> {
+        self.commits.iter().copied().filter(|commit| self.is_done(commit))
+    }
+
+    /// The other commits that started before the reply. The node may or may not have applied them.
+    fn in_progress(&self) -> impl Iterator<Item = Commit<'a>> {
+        self.commits.iter().copied().filter(|commit| {
+            commit.poll.invocation.index < self.request.completion.index && !self.is_done(commit)
+        })
+    }
+
+    fn is_done(&self, commit: &Commit) -> bool {
+        commit.poll.ending() == Kind::Ok
+            && commit.poll.completion.index < self.request.invocation.index
+    }
+
+    /// The lowest offset among the commits that could be the latest: each client's last, and those in progress.
+    fn lowest_allowed(&self) -> Option<i64> {
+        let mut last_by_client: BTreeMap<Process, i64> = BTreeMap::new();
+        for commit in self.done() {
+            last_by_client.insert(commit.poll.process, commit.offset);
+        }
+        last_by_client.into_values().chain(self.in_progress().map(|commit| commit.offset)).min()
+    }
 }
 
 /// All commits by key, in the order in which they ended.

@@ -19,11 +19,11 @@ use super::check::rules;
 use super::check::shown::ShownLogs;
 use super::log_history::{LogAction, LogHistory, LogOperation};
 use super::message::LogMessage;
-use crate::compact::{CollectCompact, SortCompact};
+use crate::compact::{CollectCompact, IndexMap, SortCompact};
 use crate::names::NodeNames;
 use crate::record::history::History;
 use crate::time::Time;
-use crate::workload::causes::duplicated_cas;
+use crate::workload::causes::duplicated_cas::{self, DuplicatedCas};
 use crate::workload::causes::service_requests::ServiceRequest;
 use crate::workload::explanation::{
     Annotated, Explanation, MAX_EXPLAINED, Reason, not_shown, one_of_each_first,
@@ -89,76 +89,126 @@ pub fn explain(nodes: &NodeNames, history: &History, requests: Vec<ServiceReques
     let history = LogHistory::read(history);
     let logs = KnownLog::all(&history);
     let shown = ShownLogs::new(&history);
+
     let mut anomalies = rules::find(&history, &logs);
-    // A lost message violates both the `lost` rule and the `unseen` rule. Report it only as lost.
-    let lost: BTreeSet<(usize, &LogMessage)> = anomalies
-        .iter()
-        .filter_map(|anomaly| match anomaly.fault {
-            LogFault::LostWrite { message, .. } => Some((anomaly.key, message)),
-            _ => None,
-        })
-        .collect_compact();
-    anomalies.retain(|anomaly| {
-        let LogFault::Unseen { message, .. } = anomaly.fault else { return true };
-        !lost.contains(&(anomaly.key, message))
-    });
+    remove_unseen_if_lost(&mut anomalies);
     anomalies.extend(rules::incomplete(&history, &logs, &shown));
     anomalies.sort_compact_by_key(|anomaly| !is_root(anomaly.name()));
     let anomalies = one_of_each_first(anomalies, LogAnomaly::name);
+
+    let explainer = LogExplainer {
+        nodes,
+        history: &history,
+        logs: &logs,
+        shown: &shown,
+        duplicated: &duplicated,
+        overwrites: overwrite::by_word(&overwrites),
+    };
+    let reasons =
+        anomalies.iter().take(MAX_EXPLAINED).map(|anomaly| explainer.explain(anomaly)).collect();
+
     let mut unexplained = BTreeMap::new();
     for anomaly in anomalies.iter().skip(MAX_EXPLAINED) {
         *unexplained.entry(noun(anomaly.name())).or_insert(0) += 1;
     }
-    let overwrites = overwrite::by_word(&overwrites);
-    let story = |anomaly: &LogAnomaly| {
-        let log = &logs[anomaly.key];
-        if let LogFault::WrongCommit(wrong) = &anomaly.fault {
-            let key = &history.keys[anomaly.key];
-            let broken = BrokenCommit::new(anomaly.name(), wrong, key, log, nodes);
-            return Box::new(broken) as Box<dyn Reason>;
+    Explanation { reasons, unexplained: unexplained.into_iter().collect(), outages: vec![] }
+}
+
+/// A lost message violates both the `lost` rule and the `unseen` rule. Keeps only the anomaly that calls it lost.
+fn remove_unseen_if_lost(anomalies: &mut Vec<LogAnomaly>) {
+    let mut lost: BTreeSet<(usize, &LogMessage)> = BTreeSet::new();
+    for anomaly in anomalies.iter() {
+        if let LogFault::LostWrite { message, .. } = anomaly.fault {
+            lost.insert((anomaly.key, message));
         }
-        let answers = answers(anomaly, log).into_iter();
-        let answers: Vec<_> = answers.map(|sighting| LogAnswer::new(sighting, nodes)).collect();
-        let key = history.keys[anomaly.key].clone();
-        let mut overwrites = overwrites.get(&key).into_iter().flatten();
-        let is_lost = |overwrite: &&&Overwrite| {
-            let mut answers =
-                answers.iter().filter(|answer| answer.answer == Answered::Acknowledged);
-            answers.any(|LogAnswer { offset, message, .. }| {
-                offset.is_some_and(|offset| overwrite.loses(&key, offset, &message.to_string()))
-            })
-        };
-        let wrong = match &anomaly.fault {
-            LogFault::Jump { from, to, delta: 2.., .. } => {
-                log.between(from.1, to.1).iter().map(|(offset, _)| *offset).collect_compact()
-            }
-            LogFault::Jump { to: (Some(offset), _), .. } => {
-                std::iter::once(*offset).collect_compact()
-            }
-            _ => answers.iter().find_map(|answer| answer.offset).into_iter().collect_compact(),
-        };
+    }
+    anomalies.retain(|anomaly| match anomaly.fault {
+        LogFault::Unseen { message, .. } => !lost.contains(&(anomaly.key, message)),
+        _ => true,
+    });
+}
+
+/// What is known about a run's logs, and about the nodes' requests to services.
+struct LogExplainer<'a> {
+    nodes: &'a NodeNames,
+    history: &'a LogHistory<'a>,
+    logs: &'a [KnownLog<'a>],
+    shown: &'a ShownLogs<'a>,
+    duplicated: &'a [DuplicatedCas],
+    /// The overwrites in the services, by each word of the overwritten key.
+    overwrites: IndexMap<String, Vec<&'a Overwrite>>,
+}
+
+impl<'a> LogExplainer<'a> {
+    fn explain(&self, anomaly: &LogAnomaly<'a>) -> Box<dyn Reason> {
+        let key = &self.history.keys[anomaly.key];
+        let log = &self.logs[anomaly.key];
+        if let LogFault::WrongCommit(wrong) = &anomaly.fault {
+            return Box::new(BrokenCommit::new(anomaly.name(), wrong, key, log, self.nodes));
+        }
+
         let skipped = match &anomaly.fault {
             LogFault::Jump { from, to, delta: 2.., .. } => log.between(from.1, to.1).len(),
             _ => 0,
         };
         let omitted = not_shown(skipped.saturating_sub(MAX_SKIPPED), "more skipped message");
+        let cause = cause::find(anomaly, key, log, self.history, self.duplicated);
+        Box::new(Annotated::new(self.broken_log(anomaly), omitted.into_iter().chain(cause)))
+    }
+
+    /// Collects the replies that show an anomaly, and the part of the log around it.
+    fn broken_log(&self, anomaly: &LogAnomaly<'a>) -> BrokenLog {
+        let key = &self.history.keys[anomaly.key];
+        let log = &self.logs[anomaly.key];
+        let sightings = answers(anomaly, log).into_iter();
+        let answers: Vec<_> =
+            sightings.map(|sighting| LogAnswer::new(sighting, self.nodes)).collect();
+
+        let wrong_offsets = wrong_offsets(anomaly, log, &answers);
         let polls = excerpt::polls(anomaly);
-        let cause = cause::find(anomaly, &key, log, &history, &duplicated);
-        let broken = BrokenLog {
+        BrokenLog {
             anomaly: anomaly.name(),
+            key: key.clone(),
             missing_from: match anomaly.fault {
-                LogFault::Incomplete { node, .. } => Some(nodes[node].to_owned()),
+                LogFault::Incomplete { node, .. } => Some(self.nodes[node].to_owned()),
                 _ => None,
             },
-            overwrite: overwrites.find(is_lost).map(|overwrite| (*overwrite).clone()),
-            log: LogExcerpt::new(anomaly.key, wrong, &polls, log, &shown, nodes),
-            key,
+            overwrite: self.overwrite_of(key, &answers).cloned(),
+            log: LogExcerpt::new(anomaly.key, wrong_offsets, &polls, log, self.shown, self.nodes),
             answers,
-        };
-        Box::new(Annotated::new(broken, omitted.into_iter().chain(cause))) as Box<dyn Reason>
-    };
-    let reasons = anomalies.iter().take(MAX_EXPLAINED).map(story).collect();
-    Explanation { reasons, unexplained: unexplained.into_iter().collect(), outages: vec![] }
+        }
+    }
+
+    /// The first write to a service that erased a message which one of the `answers` had acknowledged.
+    fn overwrite_of(&self, key: &str, answers: &[LogAnswer]) -> Option<&'a Overwrite> {
+        for &overwrite in self.overwrites.get(key)? {
+            for answer in answers {
+                if answer.answer == Answered::Acknowledged
+                    && let Some(offset) = answer.offset
+                    && overwrite.loses(key, offset, &answer.message.to_string())
+                {
+                    return Some(overwrite);
+                }
+            }
+        }
+        None
+    }
+}
+
+/// The offsets that the excerpt of the log marks as wrong.
+fn wrong_offsets<'a>(
+    anomaly: &LogAnomaly<'a>,
+    log: &KnownLog<'a>,
+    answers: &[LogAnswer],
+) -> BTreeSet<i64> {
+    match &anomaly.fault {
+        // A jump forwards marks what it skipped, and a jump backwards marks where it landed.
+        LogFault::Jump { from, to, delta: 2.., .. } => {
+            log.between(from.1, to.1).iter().map(|(offset, _)| *offset).collect_compact()
+        }
+        LogFault::Jump { to: (Some(offset), _), .. } => std::iter::once(*offset).collect_compact(),
+        _ => answers.iter().find_map(|answer| answer.offset).into_iter().collect_compact(),
+    }
 }
 
 /// A reply that mentions a message, as `(offset if known, message, operation)`.

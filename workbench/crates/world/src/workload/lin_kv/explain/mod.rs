@@ -111,53 +111,78 @@ impl ImpossibleAnswers {
         notation: &Notation,
     ) -> ImpossibleAnswers {
         let UnexplainedAnswers { mut answers, failing, order } = find(numbered, stuck);
-        let operations = numbered.operations;
-        let show_operation =
-            |operation: &KeyOperation| ShownOperation::new(operation, nodes, notation);
-        let show = |index: &usize| show_operation(&operations[*index]);
         let observed = Observed::new(numbered, &answers);
-        let mut sources = observed.all_writers(Kind::Ok, |_| true);
-        sources.retain(|index| answers.binary_search(index).is_err());
-        if sources.len() <= MAX_SOURCES {
-            answers.append(&mut sources);
+
+        // The writes that produced the observed values join the answers, if there are only a few.
+        let mut omitted_sources = observed.all_writers(Kind::Ok, |_| true);
+        omitted_sources.retain(|index| answers.binary_search(index).is_err());
+        if omitted_sources.len() <= MAX_SOURCES {
+            answers.append(&mut omitted_sources);
             answers.sort_compact();
         }
-        let is_written_as = |value: usize, kind| observed.writers(value, kind).next().is_some();
-        let is_source = |value: &&usize| {
-            !is_written_as(**value, Kind::Info)
-                && is_written_as(**value, Kind::Ok)
-                && observed
-                    .writers(**value, Kind::Ok)
-                    .all(|index| answers.binary_search(&index).is_ok())
-        };
-        let is_unwritten =
-            |value| !is_written_as(value, Kind::Ok) && !is_written_as(value, Kind::Info);
-        let only_source = observed.values.iter().rev().find(is_source);
-        let (earlier, shown) = order.split_at(order.len().saturating_sub(MAX_SHOWN));
-        // An operation can't take effect before its invocation, or before the previous operation in `order`.
-        let invoked = earlier.iter().map(|index| operations[*index].invocation.time);
-        let mut now = invoked.max().unwrap_or(Time::ZERO);
-        let mut order: Vec<ShownOperation> = shown.iter().map(show).collect();
-        for operation in &mut order {
-            now = now.max(operation.asked);
-            operation.effect = Some(now);
-        }
+
+        let only_source = observed.last_written_only_by(&answers);
+        let in_doubt = observed.all_writers(Kind::Info, |_| true);
+        let refused = observed.all_writers(Kind::Fail, |value| observed.is_unwritten(value));
+
+        let operations = numbered.operations;
+        let presenter = Presenter { operations, nodes, notation };
         ImpossibleAnswers {
             key,
-            omitted_sources: sources.iter().map(show).collect(),
-            failing: show(&failing),
-            excerpt: excerpt::choose(operations, &answers, &operations[failing], show_operation),
-            one_by_one: answers.windows(2).all(|pair| {
-                let [client, next] = [pair[0], pair[1]].map(|index| numbered.calls[index].client);
-                client.is_some() && client == next
-                    || operations[pair[0]].end() < operations[pair[1]].invocation.index
+            answers: presenter.show_all(&answers),
+            one_by_one: are_one_by_one(numbered, &answers),
+            only_source: only_source.and_then(|value| numbered.values[value].cloned()),
+            in_doubt: presenter.show_all(&in_doubt),
+            refused: presenter.show_all(&refused),
+            order: presenter.show_end_of_order(&order),
+            omitted_sources: presenter.show_all(&omitted_sources),
+            failing: presenter.show(&operations[failing]),
+            excerpt: excerpt::choose(operations, &answers, &operations[failing], |operation| {
+                presenter.show(operation)
             }),
-            only_source: only_source.and_then(|value| numbered.values[*value].cloned()),
-            in_doubt: observed.all_writers(Kind::Info, |_| true).iter().map(show).collect(),
-            refused: observed.all_writers(Kind::Fail, is_unwritten).iter().map(show).collect(),
-            answers: answers.iter().map(show).collect(),
-            order,
         }
+    }
+}
+
+/// Whether each of the `answers` follows the previous one: it has the same client, or started after that one ended.
+fn are_one_by_one(key: &NumberedKey, answers: &[usize]) -> bool {
+    answers.windows(2).all(|pair| {
+        let (earlier, later) = (pair[0], pair[1]);
+        let client = key.calls[earlier].client;
+        let has_same_client = client.is_some() && client == key.calls[later].client;
+        has_same_client || key.operations[earlier].end() < key.operations[later].invocation.index
+    })
+}
+
+/// Converts a key's operations to the form in which an explanation shows them.
+struct Presenter<'a> {
+    operations: &'a [KeyOperation<'a>],
+    nodes: &'a NodeNames,
+    notation: &'a Notation,
+}
+
+impl Presenter<'_> {
+    fn show(&self, operation: &KeyOperation) -> ShownOperation {
+        ShownOperation::new(operation, self.nodes, self.notation)
+    }
+
+    fn show_all(&self, indexes: &[usize]) -> Vec<ShownOperation> {
+        indexes.iter().map(|&index| self.show(&self.operations[index])).collect()
+    }
+
+    /// The last `MAX_SHOWN` operations of a linearization, each with the earliest time at which it can take effect.
+    fn show_end_of_order(&self, order: &[usize]) -> Vec<ShownOperation> {
+        let (earlier, last) = order.split_at(order.len().saturating_sub(MAX_SHOWN));
+        let mut shown = self.show_all(last);
+
+        // An operation can't take effect before its invocation, or before the previous operation in `order`.
+        let invocations = earlier.iter().map(|&index| self.operations[index].invocation.time);
+        let mut earliest = invocations.max().unwrap_or(Time::ZERO);
+        for operation in &mut shown {
+            earliest = earliest.max(operation.asked);
+            operation.effect = Some(earliest);
+        }
+        shown
     }
 }
 
@@ -190,6 +215,26 @@ impl<'a> Observed<'a> {
     fn writers(&self, value: usize, kind: Kind) -> impl Iterator<Item = usize> {
         let writes = self.writes[&value].iter().copied();
         writes.filter(move |index| self.operations[*index].ending() == kind)
+    }
+
+    fn has_writer(&self, value: usize, kind: Kind) -> bool {
+        self.writers(value, kind).next().is_some()
+    }
+
+    /// Whether no write of `value` succeeded, or may have succeeded.
+    fn is_unwritten(&self, value: usize) -> bool {
+        !self.has_writer(value, Kind::Ok) && !self.has_writer(value, Kind::Info)
+    }
+
+    /// The last observed value that was written by some of the sorted `answers`, and can have no other writer.
+    fn last_written_only_by(&self, answers: &[usize]) -> Option<usize> {
+        self.values.iter().copied().rfind(|&value| {
+            self.has_writer(value, Kind::Ok)
+                && !self.has_writer(value, Kind::Info)
+                && self
+                    .writers(value, Kind::Ok)
+                    .all(|writer| answers.binary_search(&writer).is_ok())
+        })
     }
 
     /// The writes of all values that pass `filter`, with the outcome `kind`, in the order of their invocations.

@@ -46,6 +46,13 @@ impl FieldIds {
 }
 
 impl MessageContent {
+    /// Whether the message has `value` in some form, or could hide it.
+    pub fn may_carry(&self, value: usize) -> bool {
+        self.is_opaque
+            || self.hidden.contains(&value)
+            || self.numbers.binary_search_by_key(&value, |(number, _)| *number).is_ok()
+    }
+
     /// Scans the body of a message between `nodes`.
     pub fn read(body: &RawValue, nodes: &NodeNames, fields: &mut FieldIds) -> MessageContent {
         const ELEMENT: &str = "[]";

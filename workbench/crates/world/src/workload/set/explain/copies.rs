@@ -137,55 +137,77 @@ impl SentValues<'_> {
         Ok(sent)
     }
 
+    /// Records the values that a message to `node` carries.
     fn note(&mut self, node: usize, message: MessageRef) {
-        let MessageContent { numbers, hidden, is_opaque } =
-            MessageContent::read(message.body, self.nodes, &mut self.fields);
-        self.unsent.retain(|value, holder| {
-            let is_named = || numbers.binary_search_by_key(value, |(number, _)| *number).is_ok();
-            !(holder.has_sent(message, self.nodes)
-                && (is_opaque || hidden.contains(value) || is_named()))
+        let content = MessageContent::read(message.body, self.nodes, &mut self.fields);
+        self.unsent.retain(|&value, holder| {
+            let is_forwarded = holder.has_sent(message, self.nodes) && content.may_carry(value);
+            !is_forwarded
         });
-        let is_known =
-            |number: usize| self.added_at.get(number).is_some_and(|at| *at <= message.sent);
-        for same in numbers.chunk_by(|(one, _), (other, _)| one == other) {
-            let value = same[0].0;
-            let fields = same.iter().map(|(_, field)| *field);
-            if !is_known(value) {
+
+        for occurrences in content.numbers.chunk_by(|(one, _), (other, _)| one == other) {
+            let (number, _) = occurrences[0];
+            let fields = occurrences.iter().map(|(_, field)| *field);
+            if self.was_added_by(number, message.sent) {
+                self.note_value(node, message, number, fields);
+            } else {
                 self.others.extend(fields);
-                continue;
-            }
-            for field in fields.clone() {
-                self.named.entry((node, field)).or_default().grow_and_insert(value);
-            }
-            if let (Endpoint::Node(sender), Some(at)) = (message.src, message.delivered()) {
-                let added = self.added_at[value];
-                self.backlogs
-                    .add(Delivery { sender, receiver: node, value, added, at }, fields.clone());
-            }
-            let miss = Miss { value, node };
-            if let Some(read) = self.misses.get(&miss) {
-                if let Endpoint::Node(sender) = message.src
-                    && message.sent < *read
-                {
-                    self.attempts.entry(miss).or_default().add(
-                        sender,
-                        fields.clone(),
-                        message.sent,
-                    );
-                }
-                let copies = self.copies.entry((miss, fields.collect_compact())).or_default();
-                copies.note(SentCopy::new(message, self.nodes, false), *read);
             }
         }
-        for value in hidden.into_iter().filter(|number| is_known(*number)) {
-            let miss = Miss { value, node };
-            if let Some(read) = self.misses.get(&miss) {
-                let copies = self.copies.entry((miss, BTreeSet::new())).or_default();
-                copies.note(SentCopy::new(message, self.nodes, true), *read);
+
+        for &number in &content.hidden {
+            if self.was_added_by(number, message.sent) {
+                self.note_hidden_value(node, message, number);
             }
         }
-        if is_opaque {
+        if content.is_opaque {
             self.opaque.insert(node, message.sent);
+        }
+    }
+
+    /// Whether a client had sent `number` as a value by this `time`.
+    fn was_added_by(&self, number: usize, time: Time) -> bool {
+        self.added_at.get(number).is_some_and(|added| *added <= time)
+    }
+
+    /// Records that a message to `node` has `value` in these `fields`.
+    fn note_value(
+        &mut self,
+        node: usize,
+        message: MessageRef,
+        value: usize,
+        fields: impl Iterator<Item = FieldId> + Clone,
+    ) {
+        for field in fields.clone() {
+            self.named.entry((node, field)).or_default().grow_and_insert(value);
+        }
+        if let Endpoint::Node(sender) = message.src
+            && let Some(at) = message.delivered()
+        {
+            let added = self.added_at[value];
+            let delivery = Delivery { sender, receiver: node, value, added, at };
+            self.backlogs.add(delivery, fields.clone());
+        }
+
+        // Single copies matter only if the node's read was missing the value.
+        let miss = Miss { value, node };
+        let Some(&read) = self.misses.get(&miss) else { return };
+        if let Endpoint::Node(sender) = message.src
+            && message.sent < read
+        {
+            let attempts = self.attempts.entry(miss).or_default();
+            attempts.add(sender, fields.clone(), message.sent);
+        }
+        let copies = self.copies.entry((miss, fields.collect_compact())).or_default();
+        copies.note(SentCopy::new(message, self.nodes, false), read);
+    }
+
+    /// Records that a message to `node` has the digits of `value` inside a string or a float.
+    fn note_hidden_value(&mut self, node: usize, message: MessageRef, value: usize) {
+        let miss = Miss { value, node };
+        if let Some(&read) = self.misses.get(&miss) {
+            let copies = self.copies.entry((miss, BTreeSet::new())).or_default();
+            copies.note(SentCopy::new(message, self.nodes, true), read);
         }
     }
 

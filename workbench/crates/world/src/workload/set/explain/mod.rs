@@ -11,7 +11,7 @@ use std::io::{self, BufRead};
 
 use serde::{Deserialize, Serialize};
 
-use self::copies::{Copies, Holder, Miss, SentCopy, SentValues};
+use self::copies::{Holder, Miss, SentCopy, SentValues};
 use super::check::ValuesResults;
 use super::check::odd_reads::mistyped;
 use super::check::set_full::{Outcome, SetFullResults};
@@ -114,6 +114,11 @@ pub enum Proof {
 }
 
 impl MissingOn {
+    /// Identifies this node's miss of `value`.
+    fn miss(&self, value: usize, nodes: &NodeNames) -> Option<Miss> {
+        Some(Miss { value, node: nodes.place(&self.node)? })
+    }
+
     /// The last time before `read` at which the node is known to have had the value.
     fn last_had(&self) -> Option<Time> {
         let delivered = self.copies.iter().filter_map(|copy| match copy.fate {
@@ -189,125 +194,209 @@ impl<'a> ValueReads<'a> {
         set_full: &SetFullResults,
         missing: &[usize],
     ) -> Vec<MissingValue> {
-        let explained = missing.iter().take(MAX_EXPLAINED).map(|&value| {
-            let (operation, invocation, completion) = self.adds[value];
-            let node_at =
-                |event: &Event| NodeAt { node: nodes[operation.node].to_owned(), time: event.time };
-            let ok = completion.filter(|event| event.kind == Kind::Ok);
-            let failure = completion.and_then(|event| event.failure.as_ref());
-            let from_client = match ok {
-                Some(event) => Proof::Acknowledged(event.time),
-                None => Proof::Told(invocation.time),
-            };
-            let element = &set_full.elements[value];
-            // Ignore reads that started before the value was first acknowledged or returned. Such reads needn't have
-            // it.
-            let misses =
-                |read: &OkRead| Some(read.index) > element.known && !read.elements.contains(value);
-            let lacking = self.reads.iter().filter_map(|(&reader, reads)| {
-                let last = reads.last().filter(|read| misses(read))?;
-                let returned = reads.iter().rev().find(|read| read.elements.contains(value));
-                let returned = returned.map(|read| Proof::Returned(read.time));
-                Some(MissingOn {
-                    node: nodes[reader].to_owned(),
-                    read: last.time,
-                    mistyped: mistyped(last.elements, value).cloned(),
-                    forgot: returned.or((reader == operation.node).then_some(from_client)),
-                    kill: None,
-                    sent: 0,
-                    delivered: 0,
-                    late: 0,
-                    copies: vec![],
-                    opaque: false,
-                })
-            });
-            let mut lacking: Vec<MissingOn> = lacking.collect();
-            let more_lacking = lacking.len().saturating_sub(DESCRIBED);
-            lacking.truncate(DESCRIBED);
-            let kill = ok.and_then(|ok| {
-                kill_between(&self.outages, &nodes[operation.node], ok.time, Time::MAX)
-            });
-            MissingValue {
-                value,
-                lost: element.outcome == Outcome::Lost,
-                asked: node_at(invocation),
-                acknowledged: ok.map(node_at),
-                killed: kill.map(|kill| kill.from),
-                unsent: false,
-                failure: failure.map(got),
-                lacking,
-                more_lacking,
+        let explained = missing.iter().take(MAX_EXPLAINED);
+        explained.map(|&value| self.missing_value(value, nodes, set_full)).collect()
+    }
+
+    /// What the history shows about one value: how it was added, and which nodes are missing it.
+    fn missing_value(
+        &self,
+        value: usize,
+        nodes: &NodeNames,
+        set_full: &SetFullResults,
+    ) -> MissingValue {
+        let (add, invocation, completion) = self.adds[value];
+        let node = &nodes[add.node];
+        let acknowledged =
+            completion.filter(|event| event.kind == Kind::Ok).map(|event| event.time);
+        let failure = completion.and_then(|event| event.failure.as_ref());
+        let kill = acknowledged.and_then(|time| kill_between(&self.outages, node, time, Time::MAX));
+
+        let element = &set_full.elements[value];
+        let mut lacking = self.nodes_missing(value, element.known, nodes);
+        let more_lacking = lacking.len().saturating_sub(DESCRIBED);
+        lacking.truncate(DESCRIBED);
+
+        MissingValue {
+            value,
+            lost: element.outcome == Outcome::Lost,
+            asked: NodeAt { node: node.to_owned(), time: invocation.time },
+            acknowledged: acknowledged.map(|time| NodeAt { node: node.to_owned(), time }),
+            killed: kill.map(|kill| kill.from),
+            unsent: false,
+            failure: failure.map(got),
+            lacking,
+            more_lacking,
+        }
+    }
+
+    /// The nodes whose last read omits `value`. `known` is the index of the event that first acknowledged or returned
+    /// the value. A read that started earlier needn't have it.
+    fn nodes_missing(
+        &self,
+        value: usize,
+        known: Option<usize>,
+        nodes: &NodeNames,
+    ) -> Vec<MissingOn> {
+        let mut lacking = vec![];
+        for (&node, reads) in &self.reads {
+            let Some(last) = reads.last() else { continue };
+            let is_too_early = known.is_some_and(|known| last.index <= known);
+            if is_too_early || last.elements.contains(value) {
+                continue;
             }
-        });
-        explained.collect()
+            lacking.push(MissingOn {
+                node: nodes[node].to_owned(),
+                read: last.time,
+                mistyped: mistyped(last.elements, value).cloned(),
+                forgot: self.proof(value, node),
+                kill: None,
+                sent: 0,
+                delivered: 0,
+                late: 0,
+                copies: vec![],
+                opaque: false,
+            });
+        }
+        lacking
+    }
+
+    /// The history's best evidence that `node` once had `value`. The node must have answered a read.
+    fn proof(&self, value: usize, node: usize) -> Option<Proof> {
+        if let Some(read) = self.reads[&node].iter().rfind(|read| read.elements.contains(value)) {
+            return Some(Proof::Returned(read.time));
+        }
+
+        let (add, invocation, completion) = self.adds[value];
+        if add.node != node {
+            return None;
+        }
+        match completion {
+            Some(event) if event.kind == Kind::Ok => Some(Proof::Acknowledged(event.time)),
+            _ => Some(Proof::Told(invocation.time)),
+        }
     }
 
     /// For each node that is missing a value, scans the journal for messages that carried the value to that node.
     fn follow_copies(
         &self,
         nodes: &NodeNames,
-        mut missing: Vec<MissingValue>,
+        missing: Vec<MissingValue>,
         journal: &mut dyn BufRead,
     ) -> io::Result<Vec<Annotated>> {
         let added_at: Vec<Time> =
             self.adds.iter().map(|(_, invocation, _)| invocation.time).collect();
-        let miss = |value: usize, lacking: &MissingOn| {
-            let node = nodes.place(&lacking.node)?;
-            Some((Miss { value, node }, lacking.read))
-        };
-        let misses = missing.iter().flat_map(|missing| {
-            missing.lacking.iter().filter_map(|lacking| miss(missing.value, lacking))
-        });
-        let watched = missing.iter().filter_map(|MissingValue { value, asked, killed, .. }| {
-            Some((*value, Holder { node: asked.node.clone(), time: asked.time..=(*killed)? }))
-        });
         let sent = SentValues::read(
             nodes,
             &added_at,
-            misses.collect_compact(),
-            watched.collect_compact(),
+            misses(&missing, nodes),
+            killed_holders(&missing),
             journal,
         )?;
-        // A node may return a value that we never saw it receive. If so, the nodes use an encoding that we can't read.
-        let is_named = self.reads.iter().all(|(&node, reads)| {
-            let from_client =
-                self.adds.iter().enumerate().filter(|(_, (add, ..))| add.node == node);
-            let from_client = from_client.map(|(value, _)| value).collect();
-            reads.last().is_none_or(|read| sent.has_named(node, read.elements, &from_client))
-        });
-        let is_readable = is_named && sent.has_value_field();
-        for MissingValue { value, lacking, unsent, .. } in &mut missing {
-            *unsent = is_readable && sent.unsent.contains_key(value);
-            for lacking in lacking {
-                let Some((miss, _)) = miss(*value, lacking) else { continue };
-                let (Copies { sent, delivered, late, ends }, opaque) = sent.copies(miss);
-                (lacking.sent, lacking.delivered, lacking.late) = (sent, delivered, late);
-                (lacking.copies, lacking.opaque) = (ends, opaque || !is_readable);
-                lacking.kill = lacking.last_had().and_then(|had| {
-                    kill_between(&self.outages, &lacking.node, had, lacking.read).cloned()
-                });
+        let is_readable = self.is_encoding_readable(&sent);
+
+        let mut explained = vec![];
+        for mut missing in missing {
+            missing.unsent = is_readable && sent.unsent.contains_key(&missing.value);
+            for lacking in &mut missing.lacking {
+                if let Some(miss) = lacking.miss(missing.value, nodes) {
+                    self.add_copies(lacking, miss, &sent, is_readable);
+                }
+            }
+            let notes = self.notes_on_waiting(&missing, &sent, nodes);
+            explained.push(Annotated::new(missing, notes));
+        }
+        Ok(explained)
+    }
+
+    /// Whether we can see the values in the nodes' messages. If a node returned a value that we never saw it receive,
+    /// the nodes use an encoding that we can't read.
+    fn is_encoding_readable(&self, sent: &SentValues) -> bool {
+        for (&node, reads) in &self.reads {
+            let from_clients =
+                (0..self.adds.len()).filter(|&value| self.adds[value].0.node == node);
+            if let Some(last) = reads.last()
+                && !sent.has_named(node, last.elements, &from_clients.collect())
+            {
+                return false;
             }
         }
-        // A longer recovery postpones only the final reads.
-        let may_be_waiting = |lacking: &&MissingOn| {
-            let last = nodes.place(&lacking.node).and_then(|node| self.reads.get(&node)?.last());
-            last.is_some_and(|read| read.is_final)
-                && !lacking.had_it()
-                && lacking.delivered == 0
-                && !lacking.opaque
-        };
-        let annotate = |missing: MissingValue| {
-            let mut waiting = missing.lacking.iter().filter(may_be_waiting);
-            let attempts = waiting
-                .clone()
-                .find_map(|lacking| sent.describe_attempts(miss(missing.value, lacking)?.0));
-            let backlog = waiting.find_map(|lacking| sent.describe_backlog(&lacking.node));
-            // A kill erases a backlog, so waiting longer may not help.
-            let backlog = backlog.filter(|_| missing.killed.is_none());
-            Annotated::new(missing, attempts.into_iter().chain(backlog))
-        };
-        Ok(missing.into_iter().map(annotate).collect())
+        sent.has_value_field()
     }
+
+    /// Fills in the copies that were sent to a node, and the kill that may have erased the value there.
+    fn add_copies(
+        &self,
+        lacking: &mut MissingOn,
+        miss: Miss,
+        sent: &SentValues,
+        is_readable: bool,
+    ) {
+        let (copies, may_have_more) = sent.copies(miss);
+        lacking.sent = copies.sent;
+        lacking.delivered = copies.delivered;
+        lacking.late = copies.late;
+        lacking.copies = copies.ends;
+        lacking.opaque = may_have_more || !is_readable;
+
+        if let Some(last_had) = lacking.last_had() {
+            lacking.kill =
+                kill_between(&self.outages, &lacking.node, last_had, lacking.read).cloned();
+        }
+    }
+
+    /// Sentences about slow retries and backlogs, which suggest that the value might still have arrived.
+    fn notes_on_waiting(
+        &self,
+        missing: &MissingValue,
+        sent: &SentValues,
+        nodes: &NodeNames,
+    ) -> Vec<String> {
+        let waiting: Vec<&MissingOn> =
+            missing.lacking.iter().filter(|lacking| self.may_be_waiting(lacking, nodes)).collect();
+
+        let mut misses = waiting.iter().filter_map(|lacking| lacking.miss(missing.value, nodes));
+        let mut notes = Vec::from_iter(misses.find_map(|miss| sent.describe_attempts(miss)));
+        // A kill erases a backlog, so waiting longer may not help.
+        if missing.killed.is_none() {
+            notes.extend(waiting.iter().find_map(|lacking| sent.describe_backlog(&lacking.node)));
+        }
+        notes
+    }
+
+    /// Whether the node never got the value, and a longer recovery would have given it more time.
+    fn may_be_waiting(&self, lacking: &MissingOn, nodes: &NodeNames) -> bool {
+        let last_read = nodes.place(&lacking.node).and_then(|node| self.reads.get(&node)?.last());
+        // A longer recovery postpones only the final reads.
+        last_read.is_some_and(|read| read.is_final)
+            && !lacking.had_it()
+            && lacking.delivered == 0
+            && !lacking.opaque
+    }
+}
+
+/// Each pair of a value and a node that is missing it, with the start of that node's last read.
+fn misses(missing: &[MissingValue], nodes: &NodeNames) -> BTreeMap<Miss, Time> {
+    let mut misses = BTreeMap::new();
+    for MissingValue { value, lacking, .. } in missing {
+        for lacking in lacking {
+            if let Some(miss) = lacking.miss(*value, nodes) {
+                misses.insert(miss, lacking.read);
+            }
+        }
+    }
+    misses
+}
+
+/// For each value whose acknowledging node was killed: that node, and the time from the request to the kill.
+fn killed_holders(missing: &[MissingValue]) -> BTreeMap<usize, Holder> {
+    let mut holders = BTreeMap::new();
+    for MissingValue { value, asked, killed, .. } in missing {
+        if let Some(killed) = *killed {
+            holders.insert(*value, Holder { node: asked.node.clone(), time: asked.time..=killed });
+        }
+    }
+    holders
 }
 
 struct OkRead<'a> {

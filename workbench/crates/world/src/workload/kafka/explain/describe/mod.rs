@@ -112,6 +112,7 @@ impl BrokenLog {
         }
     }
 
+    /// The sentences below the heading.
     fn lines(&self) -> Vec<String> {
         match (self.anomaly, self.answers.as_slice()) {
             ("int-nonmonotonic-poll" | "nonmonotonic-poll", [one, next])
@@ -120,22 +121,7 @@ impl BrokenLog {
                 vec![one.in_words(), format!("and again: {}", next.in_words())]
             }
             ("inconsistent-offsets", answers) => shared_offset(answers),
-            ("lost-write", [sent, read]) => {
-                let (node, message) = (&read.node, cut(&read.message, ID));
-                let position = match read.offset == sent.offset {
-                    true if is_quoted(&read.message, &sent.message) => "there instead (a string)",
-                    true => "there instead",
-                    false => &format!("at {}", read.position()),
-                };
-                let sequel = format!("{node} returned message {message} {position}");
-                vec![
-                    sent.in_words(),
-                    format!(
-                        "{sequel}, by {}, but no successful poll returned the acknowledged message",
-                        read.at
-                    ),
-                ]
-            }
+            ("lost-write", [sent, read]) => lost_write(sent, read),
             ("incomplete", [sent]) => {
                 vec![
                     sent.in_words(),
@@ -146,24 +132,10 @@ impl BrokenLog {
                 vec![sent.in_words(), "no successful poll returned it".to_owned()]
             }
             ("int-poll-skip" | "int-nonmonotonic-poll", [one, next, skipped @ ..]) => {
-                let [from, to] = [one, next].map(|answer| answer.position());
-                let jump = format!(
-                    "a poll of {} that ended at {} went from {from} to {to}",
-                    one.node, one.at
-                );
-                let skipped = skipped.iter().map(|answer| answer.as_skipped(one));
-                [jump].into_iter().chain(skipped).collect()
+                jump_within_poll(one, next, skipped)
             }
             ("poll-skip" | "nonmonotonic-poll", [one, next, skipped @ ..]) => {
-                let LogAnswer { node, at, .. } = one;
-                let jump = format!(
-                    "a client of {node} had read up to {} by {at}; the next messages it received, by {}, started at {}",
-                    one.position(),
-                    next.at,
-                    next.position()
-                );
-                let skipped = skipped.iter().map(|answer| answer.as_skipped(next));
-                [jump].into_iter().chain(skipped).collect()
+                jump_between_polls(one, next, skipped)
             }
             ("nonmonotonic-send", [one, next]) => vec![
                 one.in_words(),
@@ -175,6 +147,49 @@ impl BrokenLog {
             (_, answers) => answers.iter().map(LogAnswer::in_words).collect(),
         }
     }
+}
+
+/// Describes an acknowledged message that no poll returned, although a poll `read` as far as its offset.
+fn lost_write(sent: &LogAnswer, read: &LogAnswer) -> Vec<String> {
+    let position = if read.offset != sent.offset {
+        format!("at {}", read.position())
+    } else if is_quoted(&read.message, &sent.message) {
+        "there instead (a string)".to_owned()
+    } else {
+        "there instead".to_owned()
+    };
+
+    let LogAnswer { node, at, .. } = read;
+    let message = cut(&read.message, ID);
+    let sequel = format!(
+        "{node} returned message {message} {position}, by {at}, but no successful poll returned the acknowledged message"
+    );
+    vec![sent.in_words(), sequel]
+}
+
+/// Describes two consecutive messages of one poll, and the messages that it `skipped` between them.
+fn jump_within_poll(from: &LogAnswer, to: &LogAnswer, skipped: &[LogAnswer]) -> Vec<String> {
+    let LogAnswer { node, at, .. } = from;
+    let mut lines = vec![format!(
+        "a poll of {node} that ended at {at} went from {} to {}",
+        from.position(),
+        to.position()
+    )];
+    lines.extend(skipped.iter().map(|answer| answer.as_skipped(from)));
+    lines
+}
+
+/// Describes the last message of a poll, the first message that the client got next, and those `skipped` between them.
+fn jump_between_polls(from: &LogAnswer, to: &LogAnswer, skipped: &[LogAnswer]) -> Vec<String> {
+    let LogAnswer { node, at, .. } = from;
+    let mut lines = vec![format!(
+        "a client of {node} had read up to {} by {at}; the next messages it received, by {}, started at {}",
+        from.position(),
+        to.at,
+        to.position()
+    )];
+    lines.extend(skipped.iter().map(|answer| answer.as_skipped(to)));
+    lines
 }
 
 /// Whether the message was returned as a string: `"1"` instead of `1`.
