@@ -83,56 +83,88 @@ pub fn pair<'a>(
              unless they are from one process."
                 .into(),
         );
-        let mut processes = BTreeMap::new();
-        let alone = |(next, event): (u64, &'a Event<'a>)| ClientOperation {
-            process: match &*event.process {
-                Value::Nil => next,
-                name => *processes.entry(name).or_insert(next),
-            },
-            invocation: event,
-            completion: Some(event),
-        };
-        return Ok((0..).zip(events).map(alone).collect());
+        return Ok(from_completions(&events));
     }
+
     let mut operations: Vec<ClientOperation> = vec![];
-    // Each process's number, and the index of its open operation.
-    let mut processes: BTreeMap<&Value, (u64, Option<usize>)> = BTreeMap::new();
+    let mut processes: BTreeMap<&Value, ProcessState> = BTreeMap::new();
     for event in events {
-        let next = processes.len() as u64;
-        let (process, open) = processes.entry(&event.process).or_insert((next, None));
-        let reject = |why: String| Err(event.rejection(format!("{} {why}", process_name(event))));
-        match (event.kind, open.take().map(|index| &mut operations[index])) {
-            (Kind::Invoke, None) => {
-                *open = Some(operations.len());
-                operations.push(ClientOperation {
-                    process: *process,
-                    invocation: event,
-                    completion: None,
-                });
+        let number = processes.len() as u64;
+        let process =
+            processes.entry(&event.process).or_insert(ProcessState { number, open: None });
+        let open = process.open.take().map(|index| &mut operations[index]);
+
+        if event.kind == Kind::Invoke {
+            if let Some(open) = open {
+                return Err(invoked_too_early(event, open.invocation));
             }
-            (Kind::Invoke, Some(ClientOperation { invocation, .. })) => {
-                return reject(format!(
-                    "invokes an operation before its previous one ({}) has completed: give each concurrent client \
-                     a different `process`",
-                    invocation.location
-                ));
-            }
-            (_, None) => return reject("completes an operation that it hasn't invoked".into()),
-            (_, Some(ClientOperation { invocation, completion, .. })) => {
-                if let (Some(completed), Some(invoked)) = (event.f.name(), invocation.f.name())
-                    && completed != invoked
-                {
-                    let [completed, invoked] = [completed, invoked].map(|f| cut(f, ID));
-                    let location = invocation.location;
-                    return reject(format!(
-                        "completes a {completed}, but has invoked a {invoked} ({location})"
-                    ));
-                }
-                *completion = Some(event);
-            }
+            process.open = Some(operations.len());
+            operations.push(ClientOperation {
+                process: process.number,
+                invocation: event,
+                completion: None,
+            });
+        } else {
+            let Some(open) = open else {
+                return Err(blame_process(event, "completes an operation that it hasn't invoked"));
+            };
+            check_same_function(open.invocation, event)?;
+            open.completion = Some(event);
         }
     }
     Ok(operations)
+}
+
+struct ProcessState {
+    number: u64,
+    /// The index of the operation that the process has invoked but not completed.
+    open: Option<usize>,
+}
+
+/// Makes an operation of each event, for a history without invocations. A process is numbered by its first event, and
+/// an event without a process gets a new one.
+fn from_completions<'a>(events: &[&'a Event<'a>]) -> Vec<ClientOperation<'a>> {
+    let mut operations = vec![];
+    let mut processes = BTreeMap::new();
+    for (position, &event) in (0..).zip(events) {
+        let process = match &*event.process {
+            Value::Nil => position,
+            name => *processes.entry(name).or_insert(position),
+        };
+        operations.push(ClientOperation { process, invocation: event, completion: Some(event) });
+    }
+    operations
+}
+
+/// The error for an invocation by a process whose `previous` invocation is still open.
+fn invoked_too_early(invocation: &Event, previous: &Event) -> String {
+    let what = format!(
+        "invokes an operation before its previous one ({}) has completed: give each concurrent client \
+         a different `process`",
+        previous.location
+    );
+    blame_process(invocation, &what)
+}
+
+/// Fails if the two events name different functions, such as a read and a write.
+fn check_same_function(invocation: &Event, completion: &Event) -> Result<(), String> {
+    if let Some(invoked) = invocation.f.name()
+        && let Some(completed) = completion.f.name()
+        && completed != invoked
+    {
+        let [completed, invoked] = [completed, invoked].map(|name| cut(name, ID));
+        let what = format!(
+            "completes a {completed}, but has invoked a {invoked} ({})",
+            invocation.location
+        );
+        return Err(blame_process(completion, &what));
+    }
+    Ok(())
+}
+
+/// An error message that says `what` the process of `event` does wrong.
+fn blame_process(event: &Event, what: &str) -> String {
+    event.rejection(format!("{} {what}", process_name(event)))
 }
 
 /// The subject of a sentence about an event's process: `process 3`.

@@ -7,7 +7,7 @@ use world::text::{ID, counted, cut};
 use world::workload::WorkloadKind::{self, TxnListAppend, TxnRwRegister};
 
 use super::edn::Value;
-use super::event::Event;
+use super::event::{Event, Location};
 use super::operation::ClientOperation;
 use super::terms::{Numbered, Terms, to_json};
 
@@ -42,10 +42,70 @@ pub fn convert<'a>(
     notes: &mut Vec<String>,
 ) -> Result<Vec<Numbered>, String> {
     let has_lists = workload == TxnListAppend;
-    let (mut numbered, mut written, mut altered) = (vec![], BTreeMap::new(), vec![]);
+    let mut converter = Converter { has_lists, terms, writes: BTreeMap::new(), altered: vec![] };
+    let mut numbered = vec![];
     for operation in operations {
-        let event = description(operation, has_lists);
-        let steps = parse(event, has_lists)?;
+        numbered.push(converter.convert(operation)?);
+    }
+
+    if let Some(first) = converter.altered.first() {
+        notes.push(format!(
+            "{} completed with other keys or writes than were invoked, starting at {first}. The completions count.",
+            counted(converter.altered.len(), "transaction")
+        ));
+    }
+    let mut events = operations.iter().flat_map(ClientOperation::descriptions);
+    if let Some(event) = events.find(|event| event.key().is_some()) {
+        notes.push(format!(
+            "The field `key` ({}) is not used, because each step names its key.",
+            event.location
+        ));
+    }
+    Ok(numbered)
+}
+
+/// Converts transactions one at a time, and remembers what concerns the whole history.
+struct Converter<'a, 't> {
+    has_lists: bool,
+    terms: &'t mut Terms<'a>,
+    /// Where each pair of a key and a value was written. Both are numbered.
+    writes: BTreeMap<(i64, i64), Location>,
+    /// The completions whose keys or writes differ from their invocations.
+    altered: Vec<Location>,
+}
+
+impl<'a> Converter<'a, '_> {
+    fn convert(&mut self, operation: &ClientOperation<'a>) -> Result<Numbered, String> {
+        let event = description(operation, self.has_lists);
+        let steps = parse(event, self.has_lists)?;
+        self.check_completion(operation, event, &steps)?;
+
+        let mut argument = vec![];
+        let mut result = vec![];
+        for step in steps {
+            let key = self.terms.number(step.key);
+            let value = number(step, self.has_lists, self.terms);
+            if step.is_read {
+                argument.push(json!(["r", key, null]));
+                result.push(Json::Array(vec!["r".into(), key.into(), value]));
+            } else {
+                self.check_unique(event, step, key, &value)?;
+                let write = json!([write_name(self.has_lists), key, value]);
+                argument.push(write.clone());
+                result.push(write);
+            }
+        }
+        Ok(Numbered { f: "txn", argument: argument.into(), result: Some(result.into()) })
+    }
+
+    /// Fails if the results of a successful transaction's reads are missing. Also notes if the `steps` that `event`
+    /// describes aren't those that were invoked.
+    fn check_completion(
+        &mut self,
+        operation: &ClientOperation<'a>,
+        event: &Event,
+        steps: &[Step<'a>],
+    ) -> Result<(), String> {
         if let Some(ok) = operation.ok()
             && ok.value.is_nil()
             && steps.iter().any(|step| step.is_read)
@@ -54,55 +114,40 @@ pub fn convert<'a>(
                 "this transaction has no value, so the results of its reads are missing",
             ));
         }
-        if !operation.invocation.value.is_nil()
-            && !is_same_request(&parse(operation.invocation, has_lists)?, &steps)
-        {
-            altered.push(event.location);
-        }
-        let (mut argument, mut result) = (vec![], vec![]);
-        for step in steps {
-            let (key, value) = (terms.number(step.key), number(step, has_lists, terms));
-            if !step.is_read && value.is_null() {
-                return Err(event.rejection(
-                    "this transaction writes the initial value, but the checker needs unique values. If it sets up \
-                     the keys, remove --initial-value",
-                ));
+
+        if !operation.invocation.value.is_nil() {
+            let invoked_steps = parse(operation.invocation, self.has_lists)?;
+            if !is_same_request(&invoked_steps, steps) {
+                self.altered.push(event.location);
             }
-            if !step.is_read
-                && let Some(first) = written.insert((key, value.as_i64()), event.location)
-            {
-                let [key, value] = [step.key, step.value].map(|term| cut(term, ID));
-                return Err(event.rejection(format!(
-                    "{value} is written to key {key} again, as at {first}, but the checker needs unique values"
-                )));
-            }
-            let f = if step.is_read { "r" } else { write_name(has_lists) };
-            argument.push(json!([f, key, if step.is_read { &Json::Null } else { &value }]));
-            result.push(Json::Array(vec![f.into(), key.into(), value]));
         }
-        numbered.push(Numbered {
-            f: "txn",
-            argument: argument.into(),
-            result: Some(result.into()),
-        });
+        Ok(())
     }
-    notes.extend(altered.first().map(|first| {
-        format!(
-            "{} completed with other keys or writes than were invoked, starting at {first}. The completions count.",
-            counted(altered.len(), "transaction")
-        )
-    }));
-    let with_key = operations
-        .iter()
-        .flat_map(ClientOperation::descriptions)
-        .find(|event| event.key().is_some());
-    notes.extend(with_key.map(|event| {
-        format!(
-            "The field `key` ({}) is not used, because each step names its key.",
-            event.location
-        )
-    }));
-    Ok(numbered)
+
+    /// Fails if `write` stores the initial value, or a value that its key has had before. `key` and `value` are its
+    /// numbered terms.
+    fn check_unique(
+        &mut self,
+        event: &Event,
+        write: Step,
+        key: i64,
+        value: &Json,
+    ) -> Result<(), String> {
+        let Some(value) = value.as_i64() else {
+            return Err(event.rejection(
+                "this transaction writes the initial value, but the checker needs unique values. If it sets up \
+                 the keys, remove --initial-value",
+            ));
+        };
+
+        if let Some(first) = self.writes.insert((key, value), event.location) {
+            let [key, value] = [write.key, write.value].map(|term| cut(term, ID));
+            return Err(event.rejection(format!(
+                "{value} is written to key {key} again, as at {first}, but the checker needs unique values"
+            )));
+        }
+        Ok(())
+    }
 }
 
 /// The event that says what a transaction did. As in Elle, that is the completion of a successful transaction. Another

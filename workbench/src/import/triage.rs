@@ -24,52 +24,103 @@ pub fn decide(
     initial: Option<i64>,
     effort: Effort,
 ) -> Vec<(i64, Verdict)> {
-    let observes = |(operation, access): (&ClientOperation, &RegisterAccess)| {
+    let observes_anything = operations.iter().zip(accesses).any(|(operation, access)| {
         operation.ok().is_some() && !matches!(access.action, RegisterAction::Write(_))
-    };
-    if !operations.iter().zip(accesses).any(observes) {
+    });
+    if !observes_anything {
         // The checker explains why such a history proves nothing.
         return vec![];
     }
-    // Each key's operations with the positions of their invocations, and the position of each operation's completion.
-    let mut keys: BTreeMap<i64, Vec<(u32, u32)>> = BTreeMap::new();
-    let mut ends = vec![0; operations.len()];
-    for (position, &Occurrence { operation, is_completion, .. }) in (0..).zip(occurrences.iter()) {
-        if is_completion {
-            ends[operation as usize] = position;
-        } else {
-            keys.entry(accesses[operation as usize].key).or_default().push((operation, position));
-        }
-    }
-    let mut decided = vec![];
+
+    let registers = Registers::new(operations, accesses, occurrences, initial);
+    let mut verdicts = vec![];
     let mut is_decided = vec![false; operations.len()];
-    let mut explanations = effort.explanations;
-    for (key, own) in keys {
-        let mut values = BTreeMap::from([(initial.unwrap_or(Notation::NIL), 0)]);
-        let calls = own.iter().filter_map(|&(index, start)| {
-            let index = index as usize;
-            let end = match operations[index].completion.map(|event| event.kind) {
-                Some(Kind::Fail) => return None,
-                kind => (kind == Some(Kind::Ok)).then_some(ends[index] as usize),
-            };
-            let mut call =
-                Call::new(start as usize, end, call_kind(accesses[index].action, &mut values)?);
-            call.client = operations[index].process.try_into().ok();
-            Some(call)
-        });
-        let max_steps = default_step_limit(own.len()).min(effort.max_steps.unwrap_or(u64::MAX));
-        match search_register(&Vec::from_iter(calls), 0, max_steps) {
-            Decision::Linearizable(_) => decided.push((key, Verdict::Valid)),
-            Decision::Stuck { .. } if explanations == 0 => decided.push((key, Verdict::Invalid)),
-            other => {
-                explanations -= usize::from(matches!(other, Decision::Stuck { .. }));
+    let mut explanations_left = effort.explanations;
+    for (&key, indexes) in &registers.operations_by_key {
+        let max_steps = default_step_limit(indexes.len()).min(effort.max_steps.unwrap_or(u64::MAX));
+        let verdict = match search_register(&registers.calls(indexes), 0, max_steps) {
+            Decision::Linearizable(_) => Verdict::Valid,
+            Decision::Stuck { .. } if explanations_left == 0 => Verdict::Invalid,
+            // This register will be explained, so it stays in the history.
+            Decision::Stuck { .. } => {
+                explanations_left -= 1;
                 continue;
             }
+            // This register needs a longer search.
+            _ => continue,
+        };
+
+        verdicts.push((key, verdict));
+        for &index in indexes {
+            is_decided[index as usize] = true;
         }
-        own.iter().for_each(|(index, _)| is_decided[*index as usize] = true);
     }
+
     occurrences.retain(|occurrence| !is_decided[occurrence.operation as usize]);
-    decided
+    verdicts
+}
+
+/// A history's operations, grouped by register.
+struct Registers<'a> {
+    operations: &'a [ClientOperation<'a>],
+    accesses: &'a [RegisterAccess],
+    initial: i64,
+    /// The indexes of each key's operations, in the order of their invocations.
+    operations_by_key: BTreeMap<i64, Vec<u32>>,
+    /// For each operation, the position of its invocation in the history.
+    starts: Vec<u32>,
+    /// For each operation, the position of its completion, if it has one.
+    ends: Vec<u32>,
+}
+
+impl<'a> Registers<'a> {
+    fn new(
+        operations: &'a [ClientOperation<'a>],
+        accesses: &'a [RegisterAccess],
+        occurrences: &[Occurrence],
+        initial: Option<i64>,
+    ) -> Registers<'a> {
+        let mut operations_by_key: BTreeMap<i64, Vec<u32>> = BTreeMap::new();
+        let mut starts = vec![0; operations.len()];
+        let mut ends = vec![0; operations.len()];
+        for (position, occurrence) in (0..).zip(occurrences) {
+            let index = occurrence.operation as usize;
+            if occurrence.is_completion {
+                ends[index] = position;
+            } else {
+                starts[index] = position;
+                operations_by_key
+                    .entry(accesses[index].key)
+                    .or_default()
+                    .push(occurrence.operation);
+            }
+        }
+
+        let initial = initial.unwrap_or(Notation::NIL);
+        Registers { operations, accesses, initial, operations_by_key, starts, ends }
+    }
+
+    /// Converts one register's operations for the search, in which the initial value is 0. Omits the operations that
+    /// failed, and reads with an unknown result.
+    fn calls(&self, indexes: &[u32]) -> Vec<Call> {
+        let mut calls = vec![];
+        let mut values = BTreeMap::from([(self.initial, 0)]);
+        for &index in indexes {
+            let index = index as usize;
+            let operation = &self.operations[index];
+            let end = match operation.completion.map(|event| event.kind) {
+                Some(Kind::Fail) => continue,
+                Some(Kind::Ok) => Some(self.ends[index] as usize),
+                _ => None,
+            };
+            let Some(kind) = call_kind(self.accesses[index].action, &mut values) else { continue };
+
+            let mut call = Call::new(self.starts[index] as usize, end, kind);
+            call.client = operation.process.try_into().ok();
+            calls.push(call);
+        }
+        calls
+    }
 }
 
 /// The search needs consecutive numbers for a key's `values`. Returns `None` for a read with an unknown result.
