@@ -144,16 +144,18 @@ pub(super) fn page_with(
 ) -> io::Result<String> {
     let Content { info, results, explanation, operations, traffic, .. } = content;
     let scripts = vec![replay::SCRIPT, COPY, ALL_RUNS, SCRIPT];
-    let paragraphs = explanation.paragraphs(&info.partitions).take(EXPLAINED);
-    let mut paragraphs = paragraphs.map(|paragraph| Paragraph {
-        heading: truncate(&paragraph.heading, SENTENCE),
-        lines: truncated(&paragraph.lines),
-        boxes: paragraph.boxes.iter().map(truncated_box).collect(),
-        ..paragraph
-    });
+
+    let mut paragraphs =
+        explanation.paragraphs(&info.partitions).take(EXPLAINED).map(truncated_paragraph);
+    let unfolded = paragraphs.by_ref().take(UNFOLDED).collect();
+    let folded = paragraphs.collect();
+
     let mut verdict = VerdictWords::new(info, *results);
     let clues = rejections.sentences().chain(rejections.torn_writes());
     verdict.points.extend(clues.map(|sentence| truncate(&sentence, SENTENCE)));
+
+    let has_replies = operations.iter().any(|operation| operation.completed.is_some());
+    let replay_label = "Replay of the run, message by message";
     let page = Page {
         policy: policy(&scripts),
         styles: vec![replay::STYLE, STYLE],
@@ -163,8 +165,8 @@ pub(super) fn page_with(
         title: info.title().map(|title| truncate(&title, SENTENCE)),
         reproduce: escape_control(&info.reproduce),
         verdict,
-        paragraphs: paragraphs.by_ref().take(UNFOLDED).collect(),
-        folded: paragraphs.collect(),
+        paragraphs: unfolded,
+        folded,
         folded_counts: explanation.counts(UNFOLDED..EXPLAINED),
         not_shown: explanation.not_shown(EXPLAINED),
         story: story.filter(|story| !story.is_empty()).map(escape_control),
@@ -172,21 +174,23 @@ pub(super) fn page_with(
         tiles: numbers::tiles(*results, operations, traffic),
         tables: numbers::tables(info, *results, operations, traffic),
         plots: content.plots,
-        at_once: operations.iter().any(|operation| operation.completed.is_some())
-            && !any_wait(operations),
-        replay: player(
-            info,
-            history,
-            explanation,
-            content.trace,
-            "Replay of the run, message by message",
-        ),
+        at_once: has_replies && !any_wait(operations),
+        replay: player(info, history, explanation, content.trace, replay_label),
         replayed: content.message_window.whole_part(),
         diagram: &content.diagram,
         history: HistoryTable::new(operations)?,
         logs: Logs::read(content.store, &info.nodes)?,
     };
     page.render().map_err(io::Error::other)
+}
+
+fn truncated_paragraph(paragraph: Paragraph) -> Paragraph {
+    Paragraph {
+        heading: truncate(&paragraph.heading, SENTENCE),
+        lines: truncated(&paragraph.lines),
+        boxes: paragraph.boxes.iter().map(truncated_box).collect(),
+        ..paragraph
+    }
 }
 
 fn truncated(lines: &[String]) -> Vec<String> {

@@ -56,18 +56,24 @@ impl<'a> CallFilter<'a> {
     /// The filter keeps a service key if its name or its value mentions one of `txn_keys`. It also keeps the keys that
     /// the values of those keys refer to. For example, if key `7` holds `{lock:3}`, the filter keeps `txn-3`.
     pub fn new(detail: CallDetail, messages: &[&'a Message], txn_keys: &[String]) -> Self {
-        let calls = || messages.iter().filter_map(|&call| Some((key(call)?, call)));
-        let holds_txn_key = |(key, call): &(&str, &Message)| {
-            let is_field = |txn_key| call.body.get().contains(&format!("\"{txn_key}\":"));
-            txn_keys.iter().any(|txn_key| numbers(key).contains(&**txn_key) || is_field(txn_key))
-        };
-        let (mut keys, mut values) = (BTreeSet::new(), BTreeSet::new());
-        for (key, call) in calls().filter(holds_txn_key) {
-            keys.insert(key);
-            values.extend(written(call).map(numbers));
+        let mut keys = BTreeSet::new();
+        // For each value that was written to one of those keys, the numbers in it.
+        let mut references: BTreeSet<BTreeSet<&str>> = BTreeSet::new();
+        for &call in messages {
+            if let Some(key) = key(call)
+                && txn_keys.iter().any(|txn_key| mentions(call, key, txn_key))
+            {
+                keys.insert(key);
+                references.extend(written(call).map(numbers));
+            }
         }
-        let is_referred_to = |key: &&str| values.iter().any(|value| numbers(key).is_subset(value));
-        keys.extend(calls().map(|(key, _)| key).filter(is_referred_to));
+
+        for key in messages.iter().filter_map(|&call| key(call)) {
+            let numbers_in_key = numbers(key);
+            if references.iter().any(|reference| numbers_in_key.is_subset(reference)) {
+                keys.insert(key);
+            }
+        }
         CallFilter { detail, keys }
     }
 
@@ -99,6 +105,11 @@ pub fn keys_named_in(paragraph: &Paragraph) -> Vec<String> {
     let rests = paragraph.lines.iter().flat_map(|line| line.split("key ").skip(1));
     let keys = rests.map(|rest| rest.chars().take_while(char::is_ascii_digit).collect::<String>());
     keys.filter(|key| !key.is_empty()).collect()
+}
+
+/// Whether `txn_key` is a number in the call's `key`, or the name of a field in its body.
+fn mentions(call: &Message, key: &str, txn_key: &str) -> bool {
+    numbers(key).contains(txn_key) || call.body.get().contains(&format!("\"{txn_key}\":"))
 }
 
 /// The value that a write or a compare-and-set asks to store.

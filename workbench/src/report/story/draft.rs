@@ -15,7 +15,7 @@ use world::record::partitions::PartitionRecord;
 use world::text::{counted, cut};
 use world::time::Time;
 use world::workload::explanation::FocusMessages;
-use world::workload::{Results, WorkloadKind};
+use world::workload::{Explanation, Results, WorkloadKind};
 
 use super::abridge::{Part, abridge, restore};
 use super::activity::{self, uses_disk};
@@ -110,55 +110,90 @@ fn failing_results(info: &RunInfo, history: &History) -> Results {
     if results.verdict == Verdict::Invalid { results } else { PlanSource::Seed.check(&input) }
 }
 
+/// What the checks have found in a run.
+struct Diagnosis {
+    violation: Option<FirstViolation>,
+    /// The first finding of an invalid run.
+    finding: Option<Finding>,
+    /// The keys that the first explanation names.
+    txn_keys: Vec<String>,
+}
+
+impl Diagnosis {
+    fn of(info: &RunInfo, history: &History) -> Diagnosis {
+        let mut results = None;
+        let mut explanation = Explanation::default();
+        if info.outcome == RunOutcome::Invalid {
+            let results = results.insert(failing_results(info, history));
+            // The history is enough to identify the failing operations, so pass an empty message journal.
+            explanation = results.explain(&info.nodes, history, io::empty()).unwrap_or_default();
+        }
+
+        let first_paragraph = explanation.paragraphs(&info.partitions).next();
+        Diagnosis {
+            violation: FirstViolation::of(info, history, results.as_ref(), &explanation),
+            finding: results.and_then(|results| results.findings().first().copied()),
+            txn_keys: first_paragraph.iter().flat_map(calls::keys_named_in).collect(),
+        }
+    }
+}
+
+/// The messages between servers, in the order of sending.
+fn server_messages(message_window: &MessageWindow) -> Vec<&Message> {
+    let mut messages: Vec<&Message> = message_window.messages.iter().collect();
+    messages.retain(|message| message.is_between_servers());
+    messages.sort_compact_by_key(|message| (message.sent, message.id));
+    messages
+}
+
 impl<'a> Source<'a> {
     fn new(message_window: &'a MessageWindow, history: &'a History) -> Source<'a> {
         let info = &message_window.info;
-        let mut messages: Vec<&Message> = message_window.messages.iter().collect();
-        messages.retain(|message| message.is_between_servers());
-        messages.sort_compact_by_key(|message| (message.sent, message.id));
-        let results = (info.outcome == RunOutcome::Invalid).then(|| failing_results(info, history));
-        // The history is enough to identify the failing operations, so pass an empty message journal.
-        let explanation = results
-            .as_ref()
-            .and_then(|results| results.explain(&info.nodes, history, io::empty()).ok());
-        let explanation = explanation.unwrap_or_default();
-        let paragraph = explanation.paragraphs(&info.partitions).next();
-        let violation = FirstViolation::of(info, history, results.as_ref(), &explanation);
-        let failing = violation.iter().flat_map(|violation| violation.operations(info, history));
-        let symptoms: Vec<Symptom> =
-            violation.iter().flat_map(|violation| violation.symptoms(info, history)).collect();
-        let finding = results.and_then(|results| results.findings().first().copied());
-        let is_overload = finding == Some(Finding::OVERLOADED);
-        let omitted_load = is_overload
-            .then(|| overload::follow_one_request(&mut messages, message_window))
-            .flatten();
-        let period = finding.zip(violation.as_ref()).and_then(|(finding, violation)| {
-            ShownPeriod::of(finding, violation.start, &symptoms, history)
-        });
-        messages
-            .retain(|message| period.as_ref().is_none_or(|period| period.contains(message.sent)));
+        let Diagnosis { violation, finding, txn_keys } = Diagnosis::of(info, history);
+
+        let mut failing = vec![];
+        let mut symptoms = vec![];
+        let mut is_about_value = false;
+        let mut period = None;
+        if let Some(violation) = &violation {
+            let operations = violation.operations(info, history);
+            failing = operations.iter().map(|(_, invoked, _)| invoked.index).collect();
+            symptoms = violation.symptoms(info, history);
+            is_about_value = matches!(violation.focus.messages, FocusMessages::Value(_));
+            period = finding
+                .and_then(|finding| ShownPeriod::of(finding, violation.start, &symptoms, history));
+        }
+
+        // Three rules narrow down the messages.
+        let mut messages = server_messages(message_window);
+        let mut omitted_load = None;
+        if finding == Some(Finding::OVERLOADED) {
+            omitted_load = overload::follow_one_request(&mut messages, message_window);
+        }
+        if let Some(period) = &period {
+            messages.retain(|message| period.contains(message.sent));
+        }
         let omitted_finals = OmittedFinals::of(message_window, history);
         if let Some(omitted) = &omitted_finals {
             messages.retain(|message| omitted.keeps(message));
         }
-        let is_about_value = violation
-            .as_ref()
-            .is_some_and(|violation| matches!(violation.focus.messages, FocusMessages::Value(_)));
+
         // Any event may explain a missing value or a measurement such as downtime, so `past` isn't used for these.
         let has_past = !symptoms.is_empty() && !is_about_value && period.is_none();
+        let past = has_past.then(|| CausalPast::of(&messages, &symptoms));
         Source {
             message_window,
             history,
-            past: has_past.then(|| CausalPast::of(&messages, &symptoms)),
             messages,
-            failing: failing.map(|(_, invoked, _)| invoked.index).collect(),
-            omitted_finals,
-            omitted_load,
+            failing,
             symptoms,
-            txn_keys: paragraph.iter().flat_map(calls::keys_named_in).collect(),
+            is_about_value,
+            past,
+            txn_keys,
             interruptions: Interruptions::of(violation.as_ref(), info, history),
             period,
-            is_about_value,
+            omitted_finals,
+            omitted_load,
         }
     }
 

@@ -27,102 +27,249 @@ pub fn lines(
     history: &History,
     importance: impl Fn(&Event) -> Option<Importance>,
 ) -> Vec<Line> {
-    let (nodes, workload) = (&message_window.info.nodes, message_window.workload());
-    let words = |event: &Event| workload.value_in_words(&event.value);
-    let events =
-        history.pairs().flat_map(|(_, invoked, completed)| completed.into_iter().chain([invoked]));
-    let quoter = Quoter::new(events.map(words));
-    let serving = serving::first_probe(history).and_then(|first| history.pairs().nth(first));
-    let first_probe =
-        probes(history).next().or(serving).map_or(usize::MAX, |(_, invoked, _)| invoked.index);
-    let mut lines: Vec<Line> = vec![];
-    // Repeated operations share one line. This map holds the index of that line, and the times of the repeats.
-    let mut repeats = BTreeMap::<(bool, String), (usize, Vec<Time>)>::new();
-    let (mut requests, mut first_server_message) = (Requests::default(), IndexMap::default());
-    for message in &message_window.messages {
-        if message.src.is_client() {
-            requests.entry((message.sent, message.dest)).or_default().push(message);
-        } else if message.is_between_servers() {
-            let first = first_server_message.entry(message.sent).or_insert(message.id);
-            *first = message.id.min(*first);
+    let operations = with_requests(history, message_window);
+    let narrator = Narrator::new(message_window, history, &operations);
+
+    let mut lines = MergedLines::default();
+    let mut attempts = vec![];
+    for operation in &operations {
+        let Some(importance) = importance(operation.invoked) else { continue };
+        let request = narrator.request(operation);
+        let reply = narrator.reply(operation, &request);
+        let line = Line { importance, ..narrator.line(operation, &request, &reply) };
+
+        if let Some(series) = narrator.series(operation, &line, &reply) {
+            lines.merge(series, line);
+        } else {
+            lines.push(line);
+            let retries = narrator.attempts(operation, &request);
+            attempts.extend(retries.into_iter().map(|line| Line { importance, ..line }));
         }
     }
-    let firsts =
-        history.pairs().map(|(it, invoked, _)| take_request(&mut requests, it.node, invoked));
-    let firsts: Vec<Option<&Message>> = firsts.collect();
-    let first_ids: BTreeSet<u64> =
-        firsts.iter().flatten().map(|request| request.id).collect_compact();
-    let mut attempts = vec![];
-    for ((operation, invoked, completed), sent) in history.pairs().zip(firsts) {
-        let Some(importance) = importance(invoked) else { continue };
-        let mut request = quoter.quote(&words(invoked));
-        if !request.starts_with(invoked.f) {
-            request = format!("{} {request}", invoked.f);
+
+    let mut lines = lines.finish();
+    lines.extend(attempts);
+    lines
+}
+
+/// An operation of the history, with the message that started it.
+struct SentOperation<'a> {
+    node: &'a str,
+    invoked: &'a Event,
+    completed: Option<&'a Event>,
+    /// The operation's first request, if the window has it.
+    request: Option<&'a Message>,
+}
+
+/// Finds the first request of each operation.
+fn with_requests<'a>(history: &'a History, window: &'a MessageWindow) -> Vec<SentOperation<'a>> {
+    let mut requests = Requests::default();
+    for message in window.messages.iter().filter(|message| message.src.is_client()) {
+        requests.entry((message.sent, message.dest)).or_default().push(message);
+    }
+
+    let mut operations = vec![];
+    for (operation, invoked, completed) in history.pairs() {
+        let node = &window.info.nodes[operation.node];
+        let request = take_request(&mut requests, operation.node, invoked);
+        operations.push(SentOperation { node, invoked, completed, request });
+    }
+    operations
+}
+
+/// Puts the operations of one run into words.
+struct Narrator<'a> {
+    window: &'a MessageWindow,
+    history: &'a History,
+    quoter: Quoter,
+    /// The index of the event that invoked the first probe, which is a request from the liveness or serving check.
+    first_probe: Option<usize>,
+    /// The IDs of the operations' first requests.
+    first_requests: BTreeSet<u64>,
+    /// For each instant, the ID of the first message that was sent between servers.
+    first_server_messages: IndexMap<Time, u64>,
+}
+
+impl<'a> Narrator<'a> {
+    fn new(
+        window: &'a MessageWindow,
+        history: &'a History,
+        operations: &[SentOperation],
+    ) -> Narrator<'a> {
+        let events = operations
+            .iter()
+            .flat_map(|operation| operation.completed.into_iter().chain([operation.invoked]));
+        let quoter =
+            Quoter::new(events.map(|event| window.workload().value_in_words(&event.value)));
+
+        let serving_probe =
+            serving::first_probe(history).and_then(|first| history.pairs().nth(first));
+        let first_probe =
+            probes(history).next().or(serving_probe).map(|(_, invoked, _)| invoked.index);
+
+        let requests = operations.iter().filter_map(|operation| operation.request);
+        let first_requests = requests.map(|request| request.id).collect_compact();
+
+        let mut first_server_messages = IndexMap::default();
+        for message in window.messages.iter().filter(|message| message.is_between_servers()) {
+            let first = first_server_messages.entry(message.sent).or_insert(message.id);
+            *first = message.id.min(*first);
         }
-        // Keep the journal's order if a server has already sent a message at this instant.
-        let first_id = first_server_message.get(&invoked.time);
-        let is_late = |sent: &&Message| first_id.is_some_and(|first| *first < sent.id);
-        let rank = sent.filter(is_late).map_or(Rank::Operation, |sent| Rank::Message(sent.id));
-        if request.trim() == invoked.f {
-            let content =
-                sent.and_then(|sent| workload.content(&Fields::read(sent.body.get()).ok()?));
-            request
-                .extend(content.map(|content| format!(" {}", quoter.quote(&content.to_string()))));
+        Narrator { window, history, quoter, first_probe, first_requests, first_server_messages }
+    }
+
+    fn value(&self, event: &Event) -> String {
+        self.quoter.quote(&self.window.workload().value_in_words(&event.value))
+    }
+
+    /// What the client asked for, as in `broadcast 7`.
+    fn request(&self, operation: &SentOperation) -> String {
+        let name = operation.invoked.f;
+        let mut request = self.value(operation.invoked);
+        if !request.starts_with(name) {
+            request = format!("{name} {request}");
         }
-        let reply = match completed {
+
+        // If the history has no argument, the message may still have one.
+        if request.trim() == name
+            && let Some(message) = operation.request
+            && let Ok(body) = Fields::read(message.body.get())
+            && let Some(content) = self.window.workload().content(&body)
+        {
+            request += &format!(" {}", self.quoter.quote(&content.to_string()));
+        }
+        request.trim().to_owned()
+    }
+
+    /// How the operation ended. `request` is its description from [`Self::request`].
+    fn reply(&self, operation: &SentOperation, request: &str) -> String {
+        let invoked = operation.invoked;
+        match operation.completed {
             None => "no reply before the run ends".into(),
             Some(Event { failure: Some(failure), kind, .. }) => describe(failure, *kind, invoked.f),
             Some(Event { kind: Kind::Info, .. }) => "the client crashes and restarts".into(),
             // Shorten a reply that only echoes the request. But show a `null`, because it means a read found nothing.
             Some(event) if event.value == invoked.value && !request.contains("null") => "ok".into(),
-            Some(event) => quoter.quote(&words(event)),
-        };
-        let is_final = if invoked.is_final { "final " } else { "" };
-        // The timing of final operations does not matter.
-        let later = completed.filter(|event| {
-            let is_answer = event.failure != Some(Failure::Timeout);
-            is_answer && is_later(event.time, invoked.time) && !invoked.is_final
-        });
-        let later = later.map_or_else(String::new, |event| format!(", answered at {}", event.time));
-        let node = &nodes[operation.node];
-        let text = format!("{is_final}{} at {node}: {reply}{later}", request.trim());
-        // Two kinds of operation are merged when they repeat: final operations, and failed probes. A probe is a request
-        // from the liveness or serving check, which keeps sending probes until one succeeds.
-        let has_failed = completed.is_some_and(|event| event.failure.is_some());
-        let is_probe = invoked.index >= first_probe && importance < Importance::Essential;
-        let key = match invoked.is_final {
-            true => Some((true, text.clone())),
-            false => {
-                (is_probe && has_failed).then(|| (false, format!("{} {node} {reply}", invoked.f)))
-            }
-        };
-        // Only the clients of a custom workload retry.
-        if let (Some(first), Some(end), None) = (sent, completed, &key)
-            && history.judgement().is_some()
-            && is_later(end.time, invoked.time)
+            Some(event) => self.value(event),
+        }
+    }
+
+    /// The operation's line, as in `broadcast 7 at n0: ok, answered at 0.200 s`.
+    fn line(&self, operation: &SentOperation, request: &str, reply: &str) -> Line {
+        let SentOperation { node, invoked, completed, .. } = *operation;
+        let mut text = format!("{request} at {node}: {reply}");
+        if invoked.is_final {
+            // The timing of final operations does not matter.
+            text.insert_str(0, "final ");
+        } else if let Some(completed) = completed
+            && completed.failure != Some(Failure::Timeout)
+            && is_later(completed.time, invoked.time)
         {
-            let all = attempts::lines(message_window, request.trim(), first, end.time, &first_ids);
-            attempts.extend(all.into_iter().map(|line| Line { importance, ..line }));
+            text += &format!(", answered at {}", completed.time);
         }
-        match key.map(|key| repeats.entry(key).or_insert((lines.len(), vec![]))) {
-            Some((index, times)) if *index < lines.len() => {
-                lines[*index].importance = lines[*index].importance.max(importance);
-                times.push(invoked.time);
-            }
-            _ => lines.push(Line { importance, ..Line::new(invoked.time, rank, text) }),
+        Line::new(invoked.time, self.rank(operation), text)
+    }
+
+    /// An operation precedes the messages of its instant, unless a server had already sent one. The story then keeps the
+    /// journal's order.
+    fn rank(&self, operation: &SentOperation) -> Rank {
+        if let Some(request) = operation.request
+            && let Some(&first) = self.first_server_messages.get(&operation.invoked.time)
+            && first < request.id
+        {
+            return Rank::Message(request.id);
+        }
+        Rank::Operation
+    }
+
+    /// The series that the operation belongs to, if its `line` may be merged with others.
+    fn series(
+        &self,
+        operation: &SentOperation,
+        line: &Line,
+        reply: &str,
+    ) -> Option<OperationSeries> {
+        let SentOperation { node, invoked, completed, .. } = *operation;
+        if invoked.is_final {
+            return Some(OperationSeries::Final(line.text.clone()));
+        }
+
+        let is_probe = self.first_probe.is_some_and(|first| invoked.index >= first);
+        let has_failed = completed.is_some_and(|event| event.failure.is_some());
+        if is_probe && has_failed && line.importance < Importance::Essential {
+            return Some(OperationSeries::FailedProbes(format!("{} {node} {reply}", invoked.f)));
+        }
+        None
+    }
+
+    /// The lines for the operation's attempts. Only the clients of a custom workload retry.
+    fn attempts(&self, operation: &SentOperation, request: &str) -> Vec<Line> {
+        let is_custom_workload = self.history.judgement().is_some();
+        if is_custom_workload
+            && let Some(first) = operation.request
+            && let Some(completed) = operation.completed
+            && is_later(completed.time, operation.invoked.time)
+        {
+            return attempts::lines(
+                self.window,
+                request,
+                first,
+                completed.time,
+                &self.first_requests,
+            );
+        }
+        vec![]
+    }
+}
+
+/// Identifies operations that repeat, and so share one line.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum OperationSeries {
+    /// Final operations with this text.
+    Final(String),
+    /// Probes with this name, node and failure. A check keeps sending probes until one succeeds.
+    FailedProbes(String),
+}
+
+/// Lines in which each series of operations appears only once.
+#[derive(Default)]
+struct MergedLines {
+    lines: Vec<Line>,
+    /// For each series, the index of its line and the times of its later operations.
+    series: BTreeMap<OperationSeries, (usize, Vec<Time>)>,
+}
+
+impl MergedLines {
+    fn push(&mut self, line: Line) {
+        self.lines.push(line);
+    }
+
+    /// Adds `line` if it is the first of its series. Otherwise counts it as a repeat.
+    fn merge(&mut self, series: OperationSeries, line: Line) {
+        if let Some((index, repeats)) = self.series.get_mut(&series) {
+            let first = &mut self.lines[*index];
+            first.importance = first.importance.max(line.importance);
+            repeats.push(line.time);
+        } else {
+            self.series.insert(series, (self.lines.len(), vec![]));
+            self.lines.push(line);
         }
     }
-    for ((is_final, _), (index, times)) in repeats {
-        lines[index].text.extend(times.last().map(|last| match is_final {
-            true => format!(", {} times", 1 + times.len()),
-            false => format!(
-                "; the same for {}, the last at {last}",
-                counted(times.len(), "later request")
-            ),
-        }));
+
+    /// Returns the lines, each with the number of its repeats.
+    fn finish(mut self) -> Vec<Line> {
+        for (series, (index, repeats)) in self.series {
+            let Some(last) = repeats.last() else { continue };
+            self.lines[index].text += &match series {
+                OperationSeries::Final(_) => format!(", {} times", 1 + repeats.len()),
+                OperationSeries::FailedProbes(_) => {
+                    let later = counted(repeats.len(), "later request");
+                    format!("; the same for {later}, the last at {last}")
+                }
+            };
+        }
+        self.lines
     }
-    lines.extend(attempts);
-    lines
 }
 
 /// Describes why the operation `f` failed, and whether it may still have taken effect.

@@ -136,79 +136,108 @@ pub(crate) fn in_order(message_window: &MessageWindow) -> Vec<&Message> {
 
 /// The trace of a window, as JSON in one line.
 pub fn trace(message_window: &MessageWindow) -> String {
-    let info = &message_window.info;
+    let MessageWindow { info, window, .. } = message_window;
     let messages = in_order(message_window);
-    let last = messages.iter().filter_map(|message| message.fate.time()).next_back();
-    let last = last.unwrap_or(message_window.window.from);
-    // If messages were omitted, the trace ends before them.
-    let end = if message_window.left_out == 0 { last.max(message_window.end()) } else { last };
-    let to = message_window.window.to.min(end).max(message_window.window.from);
+    let services = services_in(&messages);
 
-    let ends = messages.iter().flat_map(|message| [message.src, message.dest]);
-    let services = ends.filter_map(|end| match end {
-        Endpoint::Service(service) => Some(service),
-        Endpoint::Node(_) | Endpoint::Client(_) => None,
-    });
-    let services: BTreeSet<Service> = services.collect_compact();
-    let number = |end| match end {
-        Endpoint::Node(index) => index as i64,
-        // A node may address a client that doesn't exist, so the number may be too large for an `i64`.
-        Endpoint::Client(number) => i64::try_from(number).map_or(i64::MIN, |number| -1 - number),
-        Endpoint::Service(service) => {
-            (info.nodes.count() + services.range(..service).count()) as i64
-        }
+    let last_event = messages.iter().filter_map(|message| message.fate.time()).next_back();
+    let last_event = last_event.unwrap_or(window.from);
+    // If messages were omitted, the trace ends before them.
+    let end = if message_window.left_out == 0 {
+        last_event.max(message_window.end())
+    } else {
+        last_event
     };
+    let to = window.to.min(end).max(window.from);
+
+    let nodes = &info.nodes;
+    let has_custom_names = *nodes != NodeNames::numbered(nodes.count());
     let mut trace = Trace {
         workload: message_window.workload().name(),
         seed: info.seed,
-        nodes: info.nodes.count(),
-        names: Some(&info.nodes).filter(|nodes| **nodes != NodeNames::numbered(nodes.count())),
+        nodes: nodes.count(),
+        names: has_custom_names.then_some(nodes),
         services: services.iter().map(|service| service.name()).collect(),
-        from: units(message_window.window.from),
+        from: units(window.from),
         to: units(to),
-        partitions: info
-            .partitions
-            .iter()
-            .map(|cut| TracePartition::new(cut, &info.nodes))
-            .collect(),
-        outages: info
-            .outages
-            .iter()
-            .filter_map(|outage| TraceOutage::new(outage, &info.nodes))
-            .collect(),
-        standings: standings(&message_window.membership, &info.nodes),
-        fate: messages.iter().map(|message| letter(message.fate)).collect(),
-        duplicates: differences(
-            (0..).zip(&messages).filter(|(_, message)| message.duplicate).map(|(place, _)| place),
-        ),
+        partitions: info.partitions.iter().map(|cut| TracePartition::new(cut, nodes)).collect(),
+        outages: info.outages.iter().filter_map(|outage| TraceOutage::new(outage, nodes)).collect(),
+        standings: standings(&message_window.membership, nodes),
         logs: logs(message_window, &messages),
         states: states(message_window, &messages, &services, to),
         violation: TraceViolation::of(message_window, to),
         left_out: message_window.left_out,
         ..Trace::default()
     };
-    let (mut shapes, mut routes) = (NumberedRows::default(), NumberedRows::default());
-    let mut ends = vec![];
-    for message in &messages {
-        let (shape, open) = shape(&message.body);
-        let route = (number(message.src), number(message.dest), shapes.place(shape));
-        trace.route.push(routes.place(route));
-        trace.fields.extend(open);
-        let ended = units(message.fate.time().unwrap_or(to.max(last)));
-        let wait = message_window.queued_at(message).map(|at| ended - units(at));
-        trace.queued.extend(wait.map(|wait| (ends.len(), wait)));
-        ends.push(ended);
-        trace.flight.push((ended - units(message.sent)).max(0));
-    }
-    trace.ended = differences(ends);
-    (trace.shapes, trace.routes) = (shapes.rows, routes.rows);
+
+    trace.add_contents(&messages, &services);
+    trace.add_fates(message_window, &messages, to.max(last_event));
     if info.workload.values().is_some() {
         trace.add_values(message_window, &messages);
     }
     serde_json::to_string(&trace).unwrap_or_else(|error| panic!("a trace is plain JSON: {error}"))
 }
 
-impl Trace<'_> {
+/// The services that send or receive one of the `messages`.
+fn services_in(messages: &[&Message]) -> BTreeSet<Service> {
+    let mut services = BTreeSet::new();
+    for endpoint in messages.iter().flat_map(|message| [message.src, message.dest]) {
+        if let Endpoint::Service(service) = endpoint {
+            services.insert(service);
+        }
+    }
+    services
+}
+
+impl<'a> Trace<'a> {
+    /// Fills in `shapes`, `routes`, `route` and `fields`, which say who sent what to whom.
+    fn add_contents(&mut self, messages: &[&'a Message], services: &BTreeSet<Service>) {
+        let mut shapes = NumberedRows::default();
+        let mut routes = NumberedRows::default();
+        for message in messages {
+            let (shape, field_values) = shape(&message.body);
+            let src = self.number_of(message.src, services);
+            let dest = self.number_of(message.dest, services);
+            self.route.push(routes.place((src, dest, shapes.place(shape))));
+            self.fields.extend(field_values);
+        }
+        self.shapes = shapes.rows;
+        self.routes = routes.rows;
+    }
+
+    /// An endpoint's number in `routes`. Nodes count from 0, services follow them, and clients count down from -1.
+    fn number_of(&self, endpoint: Endpoint, services: &BTreeSet<Service>) -> i64 {
+        match endpoint {
+            Endpoint::Node(index) => index as i64,
+            Endpoint::Service(service) => (self.nodes + services.range(..service).count()) as i64,
+            // A node may address a client that doesn't exist, so the number may be too large for an `i64`.
+            Endpoint::Client(number) => {
+                i64::try_from(number).map_or(i64::MIN, |number| -1 - number)
+            }
+        }
+    }
+
+    /// Fills in `ended`, `flight`, `queued`, `fate` and `duplicates`, which say what became of each message. A message
+    /// that is still under way ends at `end`.
+    fn add_fates(&mut self, message_window: &MessageWindow, messages: &[&Message], end: Time) {
+        let mut end_times = vec![];
+        let mut duplicates = vec![];
+        for (index, message) in messages.iter().enumerate() {
+            let ended = units(message.fate.time().unwrap_or(end));
+            end_times.push(ended);
+            self.flight.push((ended - units(message.sent)).max(0));
+            self.fate.push(letter(message.fate));
+            if let Some(queued) = message_window.queued_at(message) {
+                self.queued.push((index, ended - units(queued)));
+            }
+            if message.duplicate {
+                duplicates.push(index as i64);
+            }
+        }
+        self.ended = differences(end_times);
+        self.duplicates = differences(duplicates);
+    }
+
     /// Fills in `values`, `told` and `copies`, which describe how the broadcast values spread.
     fn add_values(&mut self, message_window: &MessageWindow, messages: &[&Message]) {
         let mut values = message_window.past.values.clone();
