@@ -1,5 +1,7 @@
 //! A *case* is a run's flags, seed and scenario (its script of operations and faults). Methods return edited copies.
 
+use std::cmp::Ordering;
+
 use serde_json::Value as Json;
 use world::compact::{CollectCompact, IndexSet, SortCompact};
 use world::endpoint::Endpoint;
@@ -171,57 +173,54 @@ impl Case {
     /// Removes a node, and gives its operations to the next node. Returns `None` if the cluster would be left without
     /// nodes or without initial members. Also returns `None` unless every operation is assigned to a fixed node.
     pub fn without_node(&self, gone: usize) -> Option<Case> {
-        let nodes = &self.options.nodes;
-        let left = nodes.count() - 1;
+        let removal = NodeRemoval { gone, nodes_left: self.options.nodes.count() - 1 };
+        let initial_members = self.options.added().initial_members;
         let initial_members =
-            self.options.added().initial_members.map(|count| count - usize::from(gone < count));
-        if left == 0 || initial_members == Some(0) {
+            initial_members.map(|count| if gone < count { count - 1 } else { count });
+        if removal.nodes_left == 0 || initial_members == Some(0) || self.has_unpinned_operations() {
             return None;
         }
-        let numbered = *nodes == NodeNames::numbered(nodes.count());
-        let names = || {
-            let kept = nodes.iter().enumerate().filter(|(node, _)| *node != gone);
-            NodeNames::try_from(kept.map(|(_, name)| name.to_owned()).collect::<Vec<_>>())
-        };
-        let nodes = if numbered { NodeNames::numbered(left) } else { names().ok()? };
-        let kept =
-            |node: usize| (node != gone).then_some(if node > gone { node - 1 } else { node });
-        let is_unpinned = |step: &Step| {
-            matches!(step.action, Action::Operation { assignment: Assignment::Turn(_), .. })
-        };
-        if self.scenario.steps.iter().any(is_unpinned) {
-            return None;
-        }
-        let steps = self.scenario.timeline().into_iter().filter_map(|step| {
-            let heir = (!step.is_fault()).then_some(gone % left);
-            step.renumbered(&nodes, |node| kept(node).or(heir))
-        });
-        let end = |end| match end {
-            Endpoint::Node(node) => kept(node).map(Endpoint::Node),
-            other => Some(other),
-        };
-        let moved = |place: MessagePlace| {
-            Some(MessagePlace { src: end(place.src)?, dest: end(place.dest)?, ..place })
-        };
-        let old = &self.scenario.faults;
-        let faults = old.iter().filter_map(|(place, fault)| Some((moved(place)?, fault)));
-        let mut case = self.with_faults(faults).with_timeline(steps);
-        for (from, to) in old.places().filter_map(|place| Some((place, moved(place)?))) {
-            case.scenario.faults.set_duplicate_latency(to, old.duplicate_latency(from));
-        }
-        case.rename_nodes(nodes, |node| kept(node).unwrap_or(gone % left));
+        let nodes = removal.remaining_names(&self.options.nodes)?;
+
+        let timeline = self.scenario.timeline().into_iter();
+        let steps = timeline.filter_map(|step| removal.renumber_step(step, &nodes));
+        let mut case = self.with_message_faults_after(removal).with_timeline(steps);
+        case.rename_nodes(nodes, |node| removal.new_index_or_heir(node));
         case.options.added_mut().initial_members = initial_members;
+
         // `final_order` lists workers. Worker i usually belongs to node i, so workers are renumbered like nodes.
-        let order = case.scenario.final_order.take();
-        case.scenario.final_order = order.map(|order| order.into_iter().filter_map(kept).collect());
+        if let Some(order) = &mut case.scenario.final_order {
+            *order = order.iter().filter_map(|&worker| removal.new_index(worker)).collect();
+        }
         case.fit_final_order();
-        let cuts = |span: &Span| match &span[0].action {
-            Action::Partition(partition) => partition.pairs().next().is_some(),
-            Action::Nodes(_) => true,
-            Action::Operation { .. } | Action::Heal => false,
-        };
-        let spans: Vec<Span> = case.spans().into_iter().filter(cuts).collect();
+
+        let mut spans = case.spans();
+        spans.retain(has_effect);
         Some(case.with(&case.operations(), &spans))
+    }
+
+    /// Whether any operation is assigned to a worker, instead of to a fixed node.
+    fn has_unpinned_operations(&self) -> bool {
+        self.scenario.steps.iter().any(|step| {
+            matches!(step.action, Action::Operation { assignment: Assignment::Turn(_), .. })
+        })
+    }
+
+    /// Removes the faults of messages from or to the removed node, and renumbers the nodes in the others.
+    fn with_message_faults_after(&self, removal: NodeRemoval) -> Case {
+        let faults = &self.scenario.faults;
+        let renumbered = faults
+            .iter()
+            .filter_map(|(place, fault)| Some((removal.renumber_message(place)?, fault)));
+        let mut case = self.with_faults(renumbered);
+        for old_place in faults.places() {
+            if let Some(new_place) = removal.renumber_message(old_place) {
+                case.scenario
+                    .faults
+                    .set_duplicate_latency(new_place, faults.duplicate_latency(old_place));
+            }
+        }
+        case
     }
 
     /// Replaces all timed steps. Unlike `with_steps`, this includes clock faults and faults that hold back messages.
@@ -379,6 +378,71 @@ impl Case {
         let basics = [(self.operations().len(), "operation"), (self.options.nodes.count(), "node")];
         let parts = basics.into_iter().chain(faults.filter(|(count, _)| *count > 0));
         joined(parts.map(|(count, noun)| counted(count, noun)), "and")
+    }
+}
+
+/// How the indexes of nodes change when one node is removed.
+#[derive(Clone, Copy)]
+struct NodeRemoval {
+    gone: usize,
+    nodes_left: usize,
+}
+
+impl NodeRemoval {
+    /// A node's index after the removal. `None` for the removed node.
+    fn new_index(self, node: usize) -> Option<usize> {
+        match node.cmp(&self.gone) {
+            Ordering::Less => Some(node),
+            Ordering::Equal => None,
+            Ordering::Greater => Some(node - 1),
+        }
+    }
+
+    /// Like [`Self::new_index`], but the next node takes the place of the removed one. The first node follows the last.
+    fn new_index_or_heir(self, node: usize) -> usize {
+        self.new_index(node).unwrap_or(self.gone % self.nodes_left)
+    }
+
+    /// The names of the other nodes. Numbered nodes are numbered anew, so that no number is skipped.
+    fn remaining_names(self, nodes: &NodeNames) -> Option<NodeNames> {
+        if *nodes == NodeNames::numbered(nodes.count()) {
+            return Some(NodeNames::numbered(self.nodes_left));
+        }
+        let others = nodes.iter().enumerate().filter(|(node, _)| *node != self.gone);
+        let names: Vec<String> = others.map(|(_, name)| name.to_owned()).collect();
+        NodeNames::try_from(names).ok()
+    }
+
+    /// The removed node's faults disappear, but its operations go to the next node. `nodes` are the remaining names.
+    fn renumber_step(self, step: TimedStep, nodes: &NodeNames) -> Option<TimedStep> {
+        if step.is_fault() {
+            step.renumbered(nodes, |node| self.new_index(node))
+        } else {
+            step.renumbered(nodes, |node| Some(self.new_index_or_heir(node)))
+        }
+    }
+
+    /// `None` for a message from or to the removed node.
+    fn renumber_message(self, place: MessagePlace) -> Option<MessagePlace> {
+        let src = self.renumber_endpoint(place.src)?;
+        let dest = self.renumber_endpoint(place.dest)?;
+        Some(MessagePlace { src, dest, ..place })
+    }
+
+    fn renumber_endpoint(self, endpoint: Endpoint) -> Option<Endpoint> {
+        match endpoint {
+            Endpoint::Node(node) => self.new_index(node).map(Endpoint::Node),
+            other => Some(other),
+        }
+    }
+}
+
+/// Whether a span is a node fault, or a partition that cuts a link.
+fn has_effect(span: &Span) -> bool {
+    match &span[0].action {
+        Action::Partition(partition) => partition.pairs().next().is_some(),
+        Action::Nodes(_) => true,
+        Action::Operation { .. } | Action::Heal => false,
     }
 }
 
