@@ -110,7 +110,7 @@ fn the_files_that_the_map_and_the_index_name_exist() {
 
 #[test]
 fn imports_have_no_cycles() {
-    for src in map().map(|(src, _)| src).chain(["../common/src"]) {
+    for src in map().map(|(src, _)| src).chain(["../common/src", "../book/tools/rules/src"]) {
         let mut arrows = arrows(&modules(&folder(src), &[]));
         assert!(arrows.len() > 10, "imports are found in {src}");
         // Repeatedly remove edges without a predecessor or a successor. Only cycles survive this.

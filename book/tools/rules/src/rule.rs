@@ -1,10 +1,11 @@
-//! A rule, and the three ways in which its test can end.
+//! A rule of a chapter, and how its test is run.
 
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::panic::resume_unwind;
 use std::{fmt, thread};
 
 use crate::cluster::Cluster;
 use crate::machine::{Subject, simulate_standard_library};
+use crate::outcome::{Outcome, outcome_of};
 
 /// Whether a test reaches its situation can depend on the nodes' random timeouts, so each test runs with several seeds.
 const SEEDS: u64 = 3;
@@ -27,18 +28,6 @@ macro_rules! rules {
     };
 }
 pub(crate) use rules;
-
-/// The result of a rule's test.
-#[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Outcome {
-    /// The test reached its situation, and the server followed the rule.
-    Passed,
-    /// The server broke the rule. The text lists the steps, and says what went wrong.
-    Broken(String),
-    /// The test didn't reach its situation, so it says nothing about the rule. The text gives the reason.
-    NotTested(String),
-}
 
 impl Rule {
     /// Tests the rule. It passes if some seed reaches the situation, and no seed breaks the rule.
@@ -73,27 +62,5 @@ impl Rule {
 impl fmt::Display for Rule {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
         write!(formatter, "{} ({})", self.name.replace('_', " "), self.source)
-    }
-}
-
-/// Runs steps until they end, or until [`require`] or [`assume`] stops them.
-pub fn outcome_of(steps: impl FnOnce()) -> Outcome {
-    match catch_unwind(AssertUnwindSafe(steps)) {
-        Ok(()) => Outcome::Passed,
-        Err(stop) => *stop.downcast().unwrap_or_else(|panic| resume_unwind(panic)),
-    }
-}
-
-/// Asserts what the rule demands. If that doesn't hold, the rule is broken.
-pub fn require(holds: bool, otherwise: &str) {
-    if !holds {
-        resume_unwind(Box::new(Outcome::Broken(otherwise.to_owned())));
-    }
-}
-
-/// Asserts what the test needs to reach its situation. If that doesn't hold, the rule is not tested.
-pub fn assume(holds: bool, otherwise: &str) {
-    if !holds {
-        resume_unwind(Box::new(Outcome::NotTested(otherwise.to_owned())));
     }
 }

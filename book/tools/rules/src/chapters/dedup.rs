@@ -1,7 +1,8 @@
 //! Raft: retries and deduplication.
 
 use crate::cluster::Cluster;
-use crate::rule::{Rule, assume, require, rules};
+use crate::outcome::{assume, require};
+use crate::rule::{Rule, rules};
 
 pub const RULES: &[Rule] = rules![
     a_lost_transaction_is_retried: "raft-dedup, rule 4",

@@ -3,7 +3,8 @@
 use common::Message;
 
 use crate::cluster::Cluster;
-use crate::rule::{Rule, require, rules};
+use crate::outcome::require;
+use crate::rule::{Rule, rules};
 
 pub const RULES: &[Rule] = rules![
     a_follower_with_a_leader_rejects_pre_votes: "raft-leadership, rule 2",

@@ -1,7 +1,8 @@
 //! Raft: membership change.
 
 use crate::cluster::Cluster;
-use crate::rule::{Rule, assume, require, rules};
+use crate::outcome::{assume, require};
+use crate::rule::{Rule, rules};
 
 pub const RULES: &[Rule] = rules![
     a_new_leader_commits_inherited_entries_without_a_client: "raft-membership, rule 6",

@@ -4,7 +4,8 @@ use common::Message;
 use serde_json::json;
 
 use crate::cluster::{Cluster, RequestId};
-use crate::rule::{Rule, assume, require, rules};
+use crate::outcome::{assume, require};
+use crate::rule::{Rule, rules};
 
 pub const RULES: &[Rule] = rules![
     a_promise_holds_even_after_a_restart: "paxos, the acceptor",

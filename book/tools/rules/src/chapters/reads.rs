@@ -3,7 +3,8 @@
 use serde_json::json;
 
 use crate::cluster::Cluster;
-use crate::rule::{Rule, require, rules};
+use crate::outcome::require;
+use crate::rule::{Rule, rules};
 
 pub const RULES: &[Rule] = rules![
     a_new_leader_serves_reads_before_any_client_writes: "raft-reads, rules 1 and 5",

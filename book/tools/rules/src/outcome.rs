@@ -1,0 +1,37 @@
+//! The three ways in which a rule's test can end, and the assertions that end it early.
+
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+
+/// The result of a rule's test.
+#[derive(Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Outcome {
+    /// The test reached its situation, and the server followed the rule.
+    Passed,
+    /// The server broke the rule. The text lists the steps, and says what went wrong.
+    Broken(String),
+    /// The test didn't reach its situation, so it says nothing about the rule. The text gives the reason.
+    NotTested(String),
+}
+
+/// Runs steps until they end, or until [`require`] or [`assume`] stops them.
+pub fn outcome_of(steps: impl FnOnce()) -> Outcome {
+    match catch_unwind(AssertUnwindSafe(steps)) {
+        Ok(()) => Outcome::Passed,
+        Err(stop) => *stop.downcast().unwrap_or_else(|panic| resume_unwind(panic)),
+    }
+}
+
+/// Asserts what the rule demands. If that doesn't hold, the rule is broken.
+pub fn require(holds: bool, otherwise: &str) {
+    if !holds {
+        resume_unwind(Box::new(Outcome::Broken(otherwise.to_owned())));
+    }
+}
+
+/// Asserts what the test needs to reach its situation. If that doesn't hold, the rule is not tested.
+pub fn assume(holds: bool, otherwise: &str) {
+    if !holds {
+        resume_unwind(Box::new(Outcome::NotTested(otherwise.to_owned())));
+    }
+}
