@@ -8,3 +8,4 @@ mod properties;
 mod protocol;
 mod serve;
 mod server;
+mod transcript;

@@ -1,9 +1,11 @@
 //! Transcripts: a conversation with one node in virtual time, for tests.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::sync::Arc;
 use std::time::Duration;
 
+use serde_json::{Map, Value, json};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinHandle;
@@ -37,6 +39,9 @@ use crate::{Handler, Message, Mutex, Output, serve};
 ///
 /// In the transcript, `->` marks a message that the node receives, `<-` a message that it sends, and `--` a line that
 /// it logs. Whenever time has passed, an extra line shows the seconds since the start.
+///
+/// [`send`](Transcript::send) takes whole lines. After `init`, [`request`](Transcript::request) and
+/// [`reply`](Transcript::reply) take only a sender and a body, and fill in the message IDs.
 pub struct Transcript {
     runtime: Runtime,
     /// Notified whenever the node becomes idle.
@@ -51,6 +56,18 @@ struct Written {
     start: Instant,
     /// The time of the last line, measured from `start`.
     time: Duration,
+    ids: MessageIds,
+}
+
+/// What a transcript must remember to address and number the next message to the node.
+#[derive(Default)]
+struct MessageIds {
+    /// The node's name, which is the `dest` of the first message that it received.
+    node: Option<String>,
+    /// For each sender, the `msg_id` of its last request to the node.
+    last_request: BTreeMap<String, i64>,
+    /// For each peer, the `msg_id`s of the node's requests that it hasn't answered, oldest first.
+    open_requests: BTreeMap<String, Vec<i64>>,
 }
 
 impl Transcript {
@@ -67,7 +84,12 @@ impl Transcript {
             .expect("a runtime on this thread");
         let (inbox, messages) = mpsc::channel(1);
         let start = runtime.block_on(async { Instant::now() });
-        let page = Written { text: String::new(), start, time: Duration::ZERO };
+        let page = Written {
+            text: String::new(),
+            start,
+            time: Duration::ZERO,
+            ids: MessageIds::default(),
+        };
         let page = Arc::new(Mutex::new(page));
         let written = page.clone();
         let outbox = move |output| written.lock().write_output(output);
@@ -82,13 +104,54 @@ impl Transcript {
             self.page.lock().write(now, "->", line.trim());
             self.runtime.block_on(async {
                 match Message::parse(line.as_bytes()) {
-                    Ok(message) => self.inbox.send(message).await.expect("a node that listens"),
+                    Ok(message) => {
+                        self.page.lock().ids.note_received(&message);
+                        self.inbox.send(message).await.expect("a node that listens");
+                    }
                     Err(error) => self.page.lock().write_output(Output::Log(error.text)),
                 }
                 self.quiet.notified().await;
             });
         }
         self
+    }
+
+    /// Sends the node a request from `src`, and waits for it to become idle. Adds a `msg_id` to the JSON `body`: 1 for
+    /// the first request from `src`, and otherwise one more than in its last request.
+    ///
+    /// Panics if the node hasn't been sent `init`, or if `body` isn't a JSON object or already has a `msg_id`.
+    #[track_caller]
+    pub fn request(self, src: &str, body: &str) -> Transcript {
+        let last = self.page.lock().ids.last_request.get(src).copied();
+        let msg_id = last.map_or(1, |last| last.wrapping_add(1));
+        self.send_body(src, &with_id(body, "msg_id", msg_id))
+    }
+
+    /// Answers the node's latest open request to `src`, and waits for the node to become idle. Adds the `in_reply_to`
+    /// to the JSON `body`.
+    ///
+    /// A request is open until it is answered, even if the node has stopped waiting for it. To answer an earlier
+    /// request, or to answer one twice, use [`send`](Transcript::send).
+    ///
+    /// Panics if no request to `src` is open, or if `body` isn't a JSON object or already has an `in_reply_to`.
+    #[track_caller]
+    pub fn reply(self, src: &str, body: &str) -> Transcript {
+        let latest = self.page.lock().ids.latest_open_request(src);
+        let Some(msg_id) = latest else {
+            let transcript = self.page.lock().text.clone();
+            panic!(
+                "the node has no open request to {src}, so {src} can't reply with {body}\n\n{transcript}"
+            );
+        };
+        self.send_body(src, &with_id(body, "in_reply_to", msg_id))
+    }
+
+    #[track_caller]
+    fn send_body(self, src: &str, body: &str) -> Transcript {
+        let node = self.page.lock().ids.node.clone();
+        let node =
+            node.expect("the node has no name yet: first give it an `init` line with `send`");
+        self.send(&format!(r#"{{"src":{},"dest":{},"body":{body}}}"#, json!(src), json!(node)))
     }
 
     /// Advances virtual time, in whole milliseconds. The node's timers fire and its tasks run during that time.
@@ -118,6 +181,7 @@ impl Written {
     fn write_output(&mut self, output: Output) {
         match output {
             Output::Message(message) => {
+                self.ids.note_sent(&message);
                 let line = serde_json::to_string(&message).expect("a message is JSON");
                 self.write(Instant::now(), "<-", &line);
             }
@@ -133,4 +197,52 @@ impl Written {
         }
         let _ = writeln!(self.text, "{mark} {line}");
     }
+}
+
+impl MessageIds {
+    /// Notes a message to the node. A reply closes the request that it answers.
+    fn note_received(&mut self, message: &Message) {
+        self.node.get_or_insert_with(|| message.dest.clone());
+        let Ok(header) = message.header::<i64>() else { return };
+        if let Some(answered) = header.in_reply_to {
+            if let Some(open) = self.open_requests.get_mut(&message.src) {
+                open.retain(|&msg_id| msg_id != answered);
+            }
+        } else if let Some(msg_id) = header.msg_id {
+            self.last_request.insert(message.src.clone(), msg_id);
+        }
+    }
+
+    /// Notes a message from the node. It opens a request if it has a `msg_id` and isn't a reply.
+    fn note_sent(&mut self, message: &Message) {
+        if let Ok(header) = message.header::<i64>()
+            && let Some(msg_id) = header.msg_id
+            && header.in_reply_to.is_none()
+        {
+            self.open_requests.entry(message.dest.clone()).or_default().push(msg_id);
+        }
+    }
+
+    fn latest_open_request(&self, peer: &str) -> Option<i64> {
+        self.open_requests.get(peer)?.last().copied()
+    }
+}
+
+/// Puts `body` on one line, and adds the field `name` with the value `id`. If the body starts with its `type`, the new
+/// field follows that. The text is edited, because parsing it would reorder the fields.
+#[track_caller]
+fn with_id(body: &str, name: &str, id: i64) -> String {
+    let fields: Map<String, Value> = match serde_json::from_str(body) {
+        Ok(fields) => fields,
+        Err(error) => panic!("this body is not a JSON object ({error}): {body}"),
+    };
+    assert!(!fields.contains_key(name), "to choose the `{name}` yourself, use `send`: {body}");
+
+    let body: String = body.lines().map(str::trim).collect();
+    let opening = format!(r#"{{"type":{}"#, fields.get("type").unwrap_or(&Value::Null));
+    if let Some(rest) = body.strip_prefix(&opening) {
+        return format!(r#"{opening},"{name}":{id}{rest}"#);
+    }
+    let comma = if fields.is_empty() { "" } else { "," };
+    format!(r#"{{"{name}":{id}{comma}{}"#, &body[1..])
 }
