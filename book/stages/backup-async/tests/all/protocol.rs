@@ -21,18 +21,16 @@ fn backup() -> Transcript {
 
 #[test]
 fn the_primary_replies_without_waiting() {
-    let transcript = primary()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .finish();
+    let transcript = primary().request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#).finish();
     insta::assert_snapshot!(transcript);
 }
 
 #[test]
 fn a_backup_forwards_only_requests_from_clients() {
     let transcript = backup()
-        .send(r#"{"src":"c2","dest":"n2","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n1","dest":"n2","body":{"type":"txn_ok","in_reply_to":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n3","dest":"n2","body":{"type":"forward","msg_id":1,"txn":[["r",1,null]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("n1", r#"{"type":"txn_ok","txn":[["append",1,7]]}"#)
+        .request("n3", r#"{"type":"forward","txn":[["r",1,null]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -40,8 +38,8 @@ fn a_backup_forwards_only_requests_from_clients() {
 #[test]
 fn a_copy_from_an_earlier_view_is_rejected() {
     let transcript = backup()
-        .send(r#"{"src":"n3","dest":"n2","body":{"type":"replicate","msg_id":1,"view":{"number":1,"primary":"n3"},"version":1,"lists":{"1":[7]}}}"#)
-        .send(r#"{"src":"n1","dest":"n2","body":{"type":"replicate","msg_id":1,"view":{"number":0,"primary":"n1"},"version":2,"lists":{"1":[7,8]}}}"#)
+        .request("n3", r#"{"type":"replicate","view":{"number":1,"primary":"n3"},"version":1,"lists":{"1":[7]}}"#)
+        .request("n1", r#"{"type":"replicate","view":{"number":0,"primary":"n1"},"version":2,"lists":{"1":[7,8]}}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

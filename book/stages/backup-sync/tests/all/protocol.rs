@@ -22,9 +22,9 @@ fn backup() -> Transcript {
 #[test]
 fn the_primary_replies_after_both_backups() {
     let transcript = primary()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"replicate_ok","in_reply_to":1}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"replicate_ok","in_reply_to":2}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("n2", r#"{"type":"replicate_ok"}"#)
+        .reply("n3", r#"{"type":"replicate_ok"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -32,9 +32,9 @@ fn the_primary_replies_after_both_backups() {
 #[test]
 fn a_backup_forwards_only_requests_from_clients() {
     let transcript = backup()
-        .send(r#"{"src":"c2","dest":"n2","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n1","dest":"n2","body":{"type":"txn_ok","in_reply_to":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n3","dest":"n2","body":{"type":"forward","msg_id":1,"txn":[["r",1,null]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("n1", r#"{"type":"txn_ok","txn":[["append",1,7]]}"#)
+        .request("n3", r#"{"type":"forward","txn":[["r",1,null]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -42,8 +42,8 @@ fn a_backup_forwards_only_requests_from_clients() {
 #[test]
 fn a_copy_from_an_earlier_view_is_rejected() {
     let transcript = backup()
-        .send(r#"{"src":"n3","dest":"n2","body":{"type":"replicate","msg_id":1,"view":{"number":1,"primary":"n3","is_ready":true,"in_sync":["n1","n2","n3"]},"version":1,"lists":{"1":[7]}}}"#)
-        .send(r#"{"src":"n1","dest":"n2","body":{"type":"replicate","msg_id":1,"view":{"number":0,"primary":"n1","is_ready":true,"in_sync":["n1","n2","n3"]},"version":2,"lists":{"1":[7,8]}}}"#)
+        .request("n3", r#"{"type":"replicate","view":{"number":1,"primary":"n3","is_ready":true,"in_sync":["n1","n2","n3"]},"version":1,"lists":{"1":[7]}}"#)
+        .request("n1", r#"{"type":"replicate","view":{"number":0,"primary":"n1","is_ready":true,"in_sync":["n1","n2","n3"]},"version":2,"lists":{"1":[7,8]}}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -61,8 +61,8 @@ fn a_backup_takes_over_with_its_newest_copy() {
 #[test]
 fn without_an_acknowledgement_the_outcome_is_unknown() {
     let transcript = primary()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"replicate_ok","in_reply_to":1}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("n2", r#"{"type":"replicate_ok"}"#)
         .advance(Duration::from_millis(350))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -72,7 +72,7 @@ fn without_an_acknowledgement_the_outcome_is_unknown() {
 fn an_isolated_primary_continues_alone() {
     let transcript = primary()
         .advance(Duration::from_millis(750))
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

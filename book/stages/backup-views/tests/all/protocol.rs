@@ -22,9 +22,9 @@ fn backup() -> Transcript {
 #[test]
 fn the_primary_replies_after_both_backups() {
     let transcript = primary()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"replicate_ok","in_reply_to":1}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"replicate_ok","in_reply_to":2}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("n2", r#"{"type":"replicate_ok"}"#)
+        .reply("n3", r#"{"type":"replicate_ok"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -32,9 +32,9 @@ fn the_primary_replies_after_both_backups() {
 #[test]
 fn a_backup_forwards_only_requests_from_clients() {
     let transcript = backup()
-        .send(r#"{"src":"c2","dest":"n2","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n1","dest":"n2","body":{"type":"txn_ok","in_reply_to":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n3","dest":"n2","body":{"type":"forward","msg_id":1,"txn":[["r",1,null]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("n1", r#"{"type":"txn_ok","txn":[["append",1,7]]}"#)
+        .request("n3", r#"{"type":"forward","txn":[["r",1,null]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -42,8 +42,8 @@ fn a_backup_forwards_only_requests_from_clients() {
 #[test]
 fn a_copy_from_an_earlier_view_is_rejected() {
     let transcript = backup()
-        .send(r#"{"src":"n3","dest":"n2","body":{"type":"replicate","msg_id":1,"view":{"number":1,"primary":"n3","is_ready":true,"in_sync":["n1","n2","n3"]},"version":1,"lists":{"1":[7]}}}"#)
-        .send(r#"{"src":"n1","dest":"n2","body":{"type":"replicate","msg_id":1,"view":{"number":0,"primary":"n1","is_ready":true,"in_sync":["n1","n2","n3"]},"version":2,"lists":{"1":[7,8]}}}"#)
+        .request("n3", r#"{"type":"replicate","view":{"number":1,"primary":"n3","is_ready":true,"in_sync":["n1","n2","n3"]},"version":1,"lists":{"1":[7]}}"#)
+        .request("n1", r#"{"type":"replicate","view":{"number":0,"primary":"n1","is_ready":true,"in_sync":["n1","n2","n3"]},"version":2,"lists":{"1":[7,8]}}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -52,12 +52,12 @@ fn a_copy_from_an_earlier_view_is_rejected() {
 fn a_view_is_stored_before_it_is_used() {
     let transcript = backup()
         .advance(Duration::from_millis(850))
-        .send(r#"{"src":"lin-kv","dest":"n2","body":{"type":"read_ok","in_reply_to":1,"value":{"number":4,"primary":"n1","is_ready":true,"in_sync":["n1","n2","n3"]}}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n2","body":{"type":"cas_ok","in_reply_to":2}}"#)
-        .send(r#"{"src":"n3","dest":"n2","body":{"type":"replicate_ok","in_reply_to":4}}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":{"number":4,"primary":"n1","is_ready":true,"in_sync":["n1","n2","n3"]}}"#)
+        .reply("lin-kv", r#"{"type":"cas_ok"}"#)
+        .reply("n3", r#"{"type":"replicate_ok"}"#)
         .advance(Duration::from_millis(310))
-        .send(r#"{"src":"c2","dest":"n2","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n2","body":{"type":"cas_ok","in_reply_to":5}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("lin-kv", r#"{"type":"cas_ok"}"#)
         .advance(Duration::from_millis(110))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -67,8 +67,8 @@ fn a_view_is_stored_before_it_is_used() {
 fn a_node_that_is_not_in_sync_does_not_take_over() {
     let transcript = backup()
         .advance(Duration::from_millis(850))
-        .send(r#"{"src":"lin-kv","dest":"n2","body":{"type":"read_ok","in_reply_to":1,"value":{"number":4,"primary":"n1","is_ready":true,"in_sync":["n1","n3"]}}}"#)
-        .send(r#"{"src":"c2","dest":"n2","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":{"number":4,"primary":"n1","is_ready":true,"in_sync":["n1","n3"]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -77,10 +77,10 @@ fn a_node_that_is_not_in_sync_does_not_take_over() {
 fn an_isolated_node_does_not_serve() {
     let transcript = backup()
         .advance(Duration::from_millis(850))
-        .send(r#"{"src":"lin-kv","dest":"n2","body":{"type":"read_ok","in_reply_to":1,"value":{"number":4,"primary":"n1","is_ready":true,"in_sync":["n1","n2","n3"]}}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n2","body":{"type":"cas_ok","in_reply_to":2}}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":{"number":4,"primary":"n1","is_ready":true,"in_sync":["n1","n2","n3"]}}"#)
+        .reply("lin-kv", r#"{"type":"cas_ok"}"#)
         .advance(Duration::from_millis(310))
-        .send(r#"{"src":"c2","dest":"n2","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

@@ -15,10 +15,10 @@ fn start() -> Transcript {
 #[test]
 fn a_new_value_is_forwarded_at_once_except_to_its_sender() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":1,"message":7}}"#)
+        .request("c2", r#"{"type":"broadcast","message":7}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","msg_id":5,"messages":[7,8]}}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","msg_id":6,"messages":[8]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":2}}"#)
+        .request("c2", r#"{"type":"read"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -27,9 +27,9 @@ fn a_new_value_is_forwarded_at_once_except_to_its_sender() {
 fn a_leaf_forwards_only_to_the_root_and_retries_until_it_is_acknowledged() {
     let transcript = Transcript::new::<Server>(1)
         .send(r#"{"src":"c1","dest":"n2","body":{"type":"init","msg_id":1,"node_id":"n2","node_ids":["n1","n2","n3"]}}"#)
-        .send(r#"{"src":"c2","dest":"n2","body":{"type":"broadcast","msg_id":1,"message":7}}"#)
+        .request("c2", r#"{"type":"broadcast","message":7}"#)
         .advance(Duration::from_millis(1100))
-        .send(r#"{"src":"n1","dest":"n2","body":{"type":"gossip_ok","in_reply_to":2}}"#)
+        .reply("n1", r#"{"type":"gossip_ok"}"#)
         .advance(Duration::from_secs(60))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -38,7 +38,7 @@ fn a_leaf_forwards_only_to_the_root_and_retries_until_it_is_acknowledged() {
 #[test]
 fn invalid_requests_get_error_replies() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcats","msg_id":1,"message":7}}"#)
+        .request("c2", r#"{"type":"broadcats","message":7}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","msg_id":2,"messages":7}}"#)
         .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":3}}"#)
         .finish();
@@ -48,8 +48,11 @@ fn invalid_requests_get_error_replies() {
 #[test]
 fn the_topology_is_acknowledged_but_ignored() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"topology","msg_id":1,"topology":{"n1":["n2"],"n2":["n1","n3"],"n3":["n2"]}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":2,"message":7}}"#)
+        .request(
+            "c2",
+            r#"{"type":"topology","topology":{"n1":["n2"],"n2":["n1","n3"],"n3":["n2"]}}"#,
+        )
+        .request("c2", r#"{"type":"broadcast","message":7}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

@@ -15,10 +15,10 @@ fn start() -> Transcript {
 #[test]
 fn a_new_value_is_queued_except_for_its_sender() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":1,"message":7}}"#)
+        .request("c2", r#"{"type":"broadcast","message":7}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","msg_id":5,"messages":[7,8]}}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","msg_id":6,"messages":[8]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":2}}"#)
+        .request("c2", r#"{"type":"read"}"#)
         .advance(Duration::from_millis(200))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -27,12 +27,12 @@ fn a_new_value_is_queued_except_for_its_sender() {
 #[test]
 fn a_batch_is_retried_until_it_is_acknowledged() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":1,"message":7}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":2,"message":8}}"#)
+        .request("c2", r#"{"type":"broadcast","message":7}"#)
+        .request("c2", r#"{"type":"broadcast","message":8}"#)
         .advance(Duration::from_millis(200))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip_ok","in_reply_to":1}}"#)
+        .reply("n2", r#"{"type":"gossip_ok"}"#)
         .advance(Duration::from_millis(1200))
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"gossip_ok","in_reply_to":3}}"#)
+        .reply("n3", r#"{"type":"gossip_ok"}"#)
         .advance(Duration::from_secs(60))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -41,7 +41,7 @@ fn a_batch_is_retried_until_it_is_acknowledged() {
 #[test]
 fn invalid_requests_get_error_replies() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcats","msg_id":1,"message":7}}"#)
+        .request("c2", r#"{"type":"broadcats","message":7}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","msg_id":2,"messages":7}}"#)
         .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":3}}"#)
         .finish();
@@ -51,8 +51,11 @@ fn invalid_requests_get_error_replies() {
 #[test]
 fn the_topology_is_acknowledged_but_ignored() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"topology","msg_id":1,"topology":{"n1":["n2"],"n2":["n1","n3"],"n3":["n2"]}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":2,"message":7}}"#)
+        .request(
+            "c2",
+            r#"{"type":"topology","topology":{"n1":["n2"],"n2":["n1","n3"],"n3":["n2"]}}"#,
+        )
+        .request("c2", r#"{"type":"broadcast","message":7}"#)
         .advance(Duration::from_millis(200))
         .finish();
     insta::assert_snapshot!(transcript);

@@ -15,9 +15,9 @@ fn start() -> Transcript {
 #[test]
 fn a_third_value_waits_until_an_earlier_one_is_acknowledged() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":1,"message":7}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":2,"message":8}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":3,"message":9}}"#)
+        .request("c2", r#"{"type":"broadcast","message":7}"#)
+        .request("c2", r#"{"type":"broadcast","message":8}"#)
+        .request("c2", r#"{"type":"broadcast","message":9}"#)
         .advance(Duration::from_millis(1100))
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"broadcast_ok","in_reply_to":3}}"#)
         .finish();
@@ -27,9 +27,9 @@ fn a_third_value_waits_until_an_earlier_one_is_acknowledged() {
 #[test]
 fn a_value_can_be_read_before_a_peer_acknowledges_it() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"topology","msg_id":1,"topology":{"n1":["n2"],"n2":["n1"]}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":2,"message":7}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":3}}"#)
+        .request("c2", r#"{"type":"topology","topology":{"n1":["n2"],"n2":["n1"]}}"#)
+        .request("c2", r#"{"type":"broadcast","message":7}"#)
+        .request("c2", r#"{"type":"read"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

@@ -15,9 +15,9 @@ fn start() -> Transcript {
 #[test]
 fn all_values_are_sent_to_every_peer_every_second() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":1,"message":7}}"#)
+        .request("c2", r#"{"type":"broadcast","message":7}"#)
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":2,"message":8}}"#)
+        .request("c2", r#"{"type":"broadcast","message":8}"#)
         .advance(Duration::from_secs(2))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -26,9 +26,9 @@ fn all_values_are_sent_to_every_peer_every_second() {
 #[test]
 fn values_from_a_peer_are_merged() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":1,"message":7}}"#)
+        .request("c2", r#"{"type":"broadcast","message":7}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","messages":[5,7]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":2}}"#)
+        .request("c2", r#"{"type":"read"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -36,7 +36,7 @@ fn values_from_a_peer_are_merged() {
 #[test]
 fn invalid_requests_get_error_replies() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcats","msg_id":1,"message":7}}"#)
+        .request("c2", r#"{"type":"broadcats","message":7}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","msg_id":2,"messages":7}}"#)
         .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":3}}"#)
         .finish();
@@ -46,8 +46,11 @@ fn invalid_requests_get_error_replies() {
 #[test]
 fn the_topology_is_acknowledged_but_ignored() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"topology","msg_id":1,"topology":{"n1":["n2"],"n2":["n1","n3"],"n3":["n2"]}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":2,"message":7}}"#)
+        .request(
+            "c2",
+            r#"{"type":"topology","topology":{"n1":["n2"],"n2":["n1","n3"],"n3":["n2"]}}"#,
+        )
+        .request("c2", r#"{"type":"broadcast","message":7}"#)
         .advance(Duration::from_secs(1))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -57,7 +60,7 @@ fn the_topology_is_acknowledged_but_ignored() {
 fn gossip_is_acknowledged_only_if_it_has_a_message_id() {
     let transcript = start()
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","messages":[5]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","msg_id":1,"messages":[7]}}"#)
+        .request("n2", r#"{"type":"gossip","messages":[7]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

@@ -13,10 +13,10 @@ fn start() -> Transcript {
 #[test]
 fn a_value_waits_for_its_dependencies() {
     let transcript = start()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"replicate","msg_id":1,"message":8,"origin":"n3","dependencies":{"n2":1}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":1}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"replicate","msg_id":1,"message":7,"origin":"n2","dependencies":{}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":2}}"#)
+        .request("n3", r#"{"type":"replicate","message":8,"origin":"n3","dependencies":{"n2":1}}"#)
+        .request("c2", r#"{"type":"read"}"#)
+        .request("n2", r#"{"type":"replicate","message":7,"origin":"n2","dependencies":{}}"#)
+        .request("c2", r#"{"type":"read"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -24,9 +24,9 @@ fn a_value_waits_for_its_dependencies() {
 #[test]
 fn a_duplicate_is_counted_once() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"replicate","msg_id":1,"message":7,"origin":"n2","dependencies":{}}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"replicate","msg_id":2,"message":7,"origin":"n2","dependencies":{}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":1,"message":8}}"#)
+        .request("n2", r#"{"type":"replicate","message":7,"origin":"n2","dependencies":{}}"#)
+        .request("n2", r#"{"type":"replicate","message":7,"origin":"n2","dependencies":{}}"#)
+        .request("c2", r#"{"type":"broadcast","message":8}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

@@ -15,14 +15,14 @@ fn start() -> Transcript {
 #[test]
 fn the_record_is_written_between_the_two_phases() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"lin-tso","dest":"n1","body":{"type":"ts_ok","in_reply_to":1,"ts":5}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"error","in_reply_to":2,"code":20}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"cas_ok","in_reply_to":3}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"error","in_reply_to":4,"code":20}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"cas_ok","in_reply_to":5}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":6,"value":{"list":[],"lock":{"txn":5,"appends":[7]}}}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"cas_ok","in_reply_to":7}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("lin-tso", r#"{"type":"ts_ok","ts":5}"#)
+        .reply("lin-kv", r#"{"type":"error","code":20}"#)
+        .reply("lin-kv", r#"{"type":"cas_ok"}"#)
+        .reply("lin-kv", r#"{"type":"error","code":20}"#)
+        .reply("lin-kv", r#"{"type":"cas_ok"}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":{"list":[],"lock":{"txn":5,"appends":[7]}}}"#)
+        .reply("lin-kv", r#"{"type":"cas_ok"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -30,14 +30,14 @@ fn the_record_is_written_between_the_two_phases() {
 #[test]
 fn an_old_lock_without_a_record_is_rolled_back() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"lin-tso","dest":"n1","body":{"type":"ts_ok","in_reply_to":1,"ts":5}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":2,"value":{"list":[],"lock":{"txn":4,"appends":[6]}}}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("lin-tso", r#"{"type":"ts_ok","ts":5}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":{"list":[],"lock":{"txn":4,"appends":[6]}}}"#)
         .advance(Duration::from_millis(400))
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"error","in_reply_to":4,"code":20}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"cas_ok","in_reply_to":5}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":6,"value":{"list":[],"lock":{"txn":4,"appends":[6]}}}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"cas_ok","in_reply_to":7}}"#)
+        .reply("lin-kv", r#"{"type":"error","code":20}"#)
+        .reply("lin-kv", r#"{"type":"cas_ok"}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":{"list":[],"lock":{"txn":4,"appends":[6]}}}"#)
+        .reply("lin-kv", r#"{"type":"cas_ok"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -45,13 +45,13 @@ fn an_old_lock_without_a_record_is_rolled_back() {
 #[test]
 fn an_old_lock_of_a_committed_transaction_is_rolled_forward() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"lin-tso","dest":"n1","body":{"type":"ts_ok","in_reply_to":1,"ts":5}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":2,"value":{"list":[],"lock":{"txn":4,"appends":[6]}}}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("lin-tso", r#"{"type":"ts_ok","ts":5}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":{"list":[],"lock":{"txn":4,"appends":[6]}}}"#)
         .advance(Duration::from_millis(400))
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":4,"value":"committed"}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":5,"value":{"list":[],"lock":{"txn":4,"appends":[6]}}}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"cas_ok","in_reply_to":6}}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":"committed"}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":{"list":[],"lock":{"txn":4,"appends":[6]}}}"#)
+        .reply("lin-kv", r#"{"type":"cas_ok"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -59,15 +59,15 @@ fn an_old_lock_of_a_committed_transaction_is_rolled_forward() {
 #[test]
 fn an_aborted_coordinator_retries_with_a_new_id() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["r",1,null]]}}"#)
-        .send(r#"{"src":"lin-tso","dest":"n1","body":{"type":"ts_ok","in_reply_to":1,"ts":5}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"error","in_reply_to":2,"code":20}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"cas_ok","in_reply_to":3}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":4,"value":"aborted"}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":5,"value":{"list":[],"lock":{"txn":6,"appends":[8]}}}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null]]}"#)
+        .reply("lin-tso", r#"{"type":"ts_ok","ts":5}"#)
+        .reply("lin-kv", r#"{"type":"error","code":20}"#)
+        .reply("lin-kv", r#"{"type":"cas_ok"}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":"aborted"}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":{"list":[],"lock":{"txn":6,"appends":[8]}}}"#)
         .advance(Duration::from_millis(20))
-        .send(r#"{"src":"lin-tso","dest":"n1","body":{"type":"ts_ok","in_reply_to":6,"ts":9}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":7,"value":{"list":[8],"lock":null}}}"#)
+        .reply("lin-tso", r#"{"type":"ts_ok","ts":9}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":{"list":[8],"lock":null}}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

@@ -18,9 +18,9 @@ fn only_a_higher_counter_ends_a_suspicion() {
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"heartbeat","counters":{"n2":1,"n3":1},"pull":false}}"#)
         .advance(Duration::from_millis(4050))
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"heartbeat","counters":{"n2":41,"n3":1},"pull":false}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"suspects","msg_id":1}}"#)
+        .request("c2", r#"{"type":"suspects"}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"heartbeat","counters":{"n2":42,"n3":2},"pull":false}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"suspects","msg_id":2}}"#)
+        .request("c2", r#"{"type":"suspects"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -29,7 +29,7 @@ fn only_a_higher_counter_ends_a_suspicion() {
 fn a_restarted_node_continues_from_the_counter_that_a_peer_remembers() {
     let transcript = start()
         .advance(Duration::from_millis(150))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"heartbeat","msg_id":1,"counters":{"n1":70,"n2":90},"pull":true}}"#)
+        .request("n2", r#"{"type":"heartbeat","counters":{"n1":70,"n2":90},"pull":true}"#)
         .advance(Duration::from_millis(100))
         .finish();
     insta::assert_snapshot!(transcript);

@@ -15,13 +15,13 @@ fn start() -> Transcript {
 #[test]
 fn a_silent_peer_is_suspected_until_its_next_heartbeat() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"suspects","msg_id":1}}"#)
+        .request("c2", r#"{"type":"suspects"}"#)
         .advance(Duration::from_millis(2100))
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"heartbeat"}}"#)
         .advance(Duration::from_millis(2100))
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"suspects","msg_id":2}}"#)
+        .request("c2", r#"{"type":"suspects"}"#)
         .send(r#"{"src":"n3","dest":"n1","body":{"type":"heartbeat"}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"suspects","msg_id":3}}"#)
+        .request("c2", r#"{"type":"suspects"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -30,7 +30,7 @@ fn a_silent_peer_is_suspected_until_its_next_heartbeat() {
 fn a_heartbeat_is_acknowledged_only_if_it_has_a_msg_id() {
     let transcript = start()
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"heartbeat"}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"heartbeat","msg_id":1}}"#)
+        .request("n2", r#"{"type":"heartbeat"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

@@ -13,8 +13,8 @@ fn start() -> Transcript {
 #[test]
 fn an_id_has_the_node_its_incarnation_and_a_count() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"generate","msg_id":1}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"generate","msg_id":2}}"#)
+        .request("c2", r#"{"type":"generate"}"#)
+        .request("c2", r#"{"type":"generate"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -22,8 +22,8 @@ fn an_id_has_the_node_its_incarnation_and_a_count() {
 #[test]
 fn invalid_requests_get_error_replies() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"genreate","msg_id":1}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"generate","msg_id":2}}"#)
+        .request("c2", r#"{"type":"genreate"}"#)
+        .request("c2", r#"{"type":"generate"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

@@ -13,15 +13,11 @@ fn start() -> Transcript {
 #[test]
 fn a_poll_returns_the_messages_from_its_offset() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"send","msg_id":1,"key":"a","msg":7}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"send","msg_id":2,"key":"a","msg":8}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"send","msg_id":3,"key":"b","msg":9}}"#)
-        .send(
-            r#"{"src":"c2","dest":"n1","body":{"type":"poll","msg_id":4,"offsets":{"a":1,"b":0}}}"#,
-        )
-        .send(
-            r#"{"src":"c2","dest":"n1","body":{"type":"poll","msg_id":5,"offsets":{"a":2,"c":0}}}"#,
-        )
+        .request("c2", r#"{"type":"send","key":"a","msg":7}"#)
+        .request("c2", r#"{"type":"send","key":"a","msg":8}"#)
+        .request("c2", r#"{"type":"send","key":"b","msg":9}"#)
+        .request("c2", r#"{"type":"poll","offsets":{"a":1,"b":0}}"#)
+        .request("c2", r#"{"type":"poll","offsets":{"a":2,"c":0}}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -29,9 +25,9 @@ fn a_poll_returns_the_messages_from_its_offset() {
 #[test]
 fn committed_offsets_are_listed() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"commit_offsets","msg_id":1,"offsets":{"a":1,"b":0}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"commit_offsets","msg_id":2,"offsets":{"a":3}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"list_committed_offsets","msg_id":3,"keys":["a","b","c"]}}"#)
+        .request("c2", r#"{"type":"commit_offsets","offsets":{"a":1,"b":0}}"#)
+        .request("c2", r#"{"type":"commit_offsets","offsets":{"a":3}}"#)
+        .request("c2", r#"{"type":"list_committed_offsets","keys":["a","b","c"]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -39,9 +35,9 @@ fn committed_offsets_are_listed() {
 #[test]
 fn invalid_requests_get_error_replies() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"sned","msg_id":1,"key":"a","msg":7}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"send","msg_id":2,"key":"a"}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"poll","msg_id":3,"offsets":{"a":-1}}}"#)
+        .request("c2", r#"{"type":"sned","key":"a","msg":7}"#)
+        .request("c2", r#"{"type":"send","key":"a"}"#)
+        .request("c2", r#"{"type":"poll","offsets":{"a":-1}}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

@@ -15,10 +15,10 @@ fn start() -> Transcript {
 #[test]
 fn a_held_lock_is_taken_over_after_the_lease() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"acquire","msg_id":1}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":1,"value":{"token":4,"is_held":true}}}"#)
+        .request("c2", r#"{"type":"acquire"}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":{"token":4,"is_held":true}}"#)
         .advance(Duration::from_millis(500))
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"cas_ok","in_reply_to":2}}"#)
+        .reply("lin-kv", r#"{"type":"cas_ok"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -26,8 +26,8 @@ fn a_held_lock_is_taken_over_after_the_lease() {
 #[test]
 fn an_old_token_does_not_release_the_lock() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"release","msg_id":1,"token":3}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":1,"value":{"token":4,"is_held":true}}}"#)
+        .request("c2", r#"{"type":"release","token":3}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":{"token":4,"is_held":true}}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -35,9 +35,9 @@ fn an_old_token_does_not_release_the_lock() {
 #[test]
 fn the_current_token_releases_the_lock() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"release","msg_id":1,"token":4}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":1,"value":{"token":4,"is_held":true}}}"#)
-        .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"cas_ok","in_reply_to":2}}"#)
+        .request("c2", r#"{"type":"release","token":4}"#)
+        .reply("lin-kv", r#"{"type":"read_ok","value":{"token":4,"is_held":true}}"#)
+        .reply("lin-kv", r#"{"type":"cas_ok"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

@@ -15,9 +15,9 @@ fn start() -> Transcript {
 #[test]
 fn a_cas_changes_the_latest_accepted_value() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"cas","msg_id":1,"key":0,"from":5,"to":7}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"prepare_ok","in_reply_to":1,"key":0,"ballot":{"counter":1,"node":"n1"},"accepted":{"ballot":{"counter":1,"node":"n0"},"value":5}}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"accept_ok","in_reply_to":4,"key":0,"ballot":{"counter":1,"node":"n1"}}}"#)
+        .request("c2", r#"{"type":"cas","key":0,"from":5,"to":7}"#)
+        .reply("n2", r#"{"type":"prepare_ok","key":0,"ballot":{"counter":1,"node":"n1"},"accepted":{"ballot":{"counter":1,"node":"n0"},"value":5}}"#)
+        .reply("n3", r#"{"type":"accept_ok","key":0,"ballot":{"counter":1,"node":"n1"}}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -25,9 +25,9 @@ fn a_cas_changes_the_latest_accepted_value() {
 #[test]
 fn a_mismatch_is_written_back_before_it_is_reported() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"cas","msg_id":1,"key":0,"from":6,"to":7}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"prepare_ok","in_reply_to":1,"key":0,"ballot":{"counter":1,"node":"n1"},"accepted":{"ballot":{"counter":1,"node":"n0"},"value":5}}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"accept_ok","in_reply_to":4,"key":0,"ballot":{"counter":1,"node":"n1"}}}"#)
+        .request("c2", r#"{"type":"cas","key":0,"from":6,"to":7}"#)
+        .reply("n2", r#"{"type":"prepare_ok","key":0,"ballot":{"counter":1,"node":"n1"},"accepted":{"ballot":{"counter":1,"node":"n0"},"value":5}}"#)
+        .reply("n3", r#"{"type":"accept_ok","key":0,"ballot":{"counter":1,"node":"n1"}}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -35,10 +35,10 @@ fn a_mismatch_is_written_back_before_it_is_reported() {
 #[test]
 fn ballots_below_a_promise_are_rejected() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"prepare","msg_id":1,"key":0,"ballot":{"counter":2,"node":"n2"}}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"prepare","msg_id":1,"key":0,"ballot":{"counter":1,"node":"n3"}}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"accept","msg_id":2,"key":0,"proposal":{"ballot":{"counter":1,"node":"n3"},"value":8}}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"accept","msg_id":2,"key":0,"proposal":{"ballot":{"counter":2,"node":"n2"},"value":7}}}"#)
+        .request("n2", r#"{"type":"prepare","key":0,"ballot":{"counter":2,"node":"n2"}}"#)
+        .request("n3", r#"{"type":"prepare","key":0,"ballot":{"counter":1,"node":"n3"}}"#)
+        .request("n3", r#"{"type":"accept","key":0,"proposal":{"ballot":{"counter":1,"node":"n3"},"value":8}}"#)
+        .request("n2", r#"{"type":"accept","key":0,"proposal":{"ballot":{"counter":2,"node":"n2"},"value":7}}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -46,9 +46,9 @@ fn ballots_below_a_promise_are_rejected() {
 #[test]
 fn accepting_a_ballot_also_promises_it() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"accept","msg_id":1,"key":0,"proposal":{"ballot":{"counter":2,"node":"n2"},"value":7}}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"accept","msg_id":1,"key":0,"proposal":{"ballot":{"counter":1,"node":"n3"},"value":8}}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"prepare","msg_id":2,"key":0,"ballot":{"counter":3,"node":"n3"}}}"#)
+        .request("n2", r#"{"type":"accept","key":0,"proposal":{"ballot":{"counter":2,"node":"n2"},"value":7}}"#)
+        .request("n3", r#"{"type":"accept","key":0,"proposal":{"ballot":{"counter":1,"node":"n3"},"value":8}}"#)
+        .request("n3", r#"{"type":"prepare","key":0,"ballot":{"counter":3,"node":"n3"}}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -56,9 +56,9 @@ fn accepting_a_ballot_also_promises_it() {
 #[test]
 fn a_write_fails_definitely_in_phase_1_and_indefinitely_in_phase_2() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"write","msg_id":1,"key":0,"value":7}}"#)
-        .send(r#"{"src":"c3","dest":"n1","body":{"type":"write","msg_id":1,"key":1,"value":8}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"prepare_ok","in_reply_to":3,"key":1,"ballot":{"counter":1,"node":"n1"},"accepted":{"ballot":{"counter":0,"node":""},"value":null}}}"#)
+        .request("c2", r#"{"type":"write","key":0,"value":7}"#)
+        .request("c3", r#"{"type":"write","key":1,"value":8}"#)
+        .reply("n2", r#"{"type":"prepare_ok","key":1,"ballot":{"counter":1,"node":"n1"},"accepted":{"ballot":{"counter":0,"node":""},"value":null}}"#)
         .advance(Duration::from_millis(500))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -69,8 +69,8 @@ fn a_write_fails_definitely_in_phase_1_and_indefinitely_in_phase_2() {
 fn a_promise_for_another_key_or_ballot_is_not_counted() {
     for (key, counter, is_counted) in [(7, 1, true), (1, 1, false), (7, 2, false)] {
         let transcript = start()
-            .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":1,"key":7}}"#)
-            .send(&format!(r#"{{"src":"n2","dest":"n1","body":{{"type":"prepare_ok","in_reply_to":1,"key":{key},"ballot":{{"counter":{counter},"node":"n1"}},"accepted":{{"ballot":{{"counter":1,"node":"n0"}},"value":5}}}}}}"#))
+            .request("c2", r#"{"type":"read","key":7}"#)
+            .reply("n2", &format!(r#"{{"type":"prepare_ok","key":{key},"ballot":{{"counter":{counter},"node":"n1"}},"accepted":{{"ballot":{{"counter":1,"node":"n0"}},"value":5}}}}"#))
             .finish();
         assert_eq!(transcript.contains(r#""type":"accept""#), is_counted, "{transcript}");
     }
@@ -80,9 +80,9 @@ fn a_promise_for_another_key_or_ballot_is_not_counted() {
 fn an_acceptance_for_another_key_or_ballot_is_not_counted() {
     for (key, counter, is_counted) in [(7, 1, true), (1, 1, false), (7, 2, false)] {
         let transcript = start()
-            .send(r#"{"src":"c2","dest":"n1","body":{"type":"write","msg_id":1,"key":7,"value":3}}"#)
-            .send(r#"{"src":"n2","dest":"n1","body":{"type":"prepare_ok","in_reply_to":1,"key":7,"ballot":{"counter":1,"node":"n1"},"accepted":{"ballot":{"counter":0,"node":""},"value":null}}}"#)
-            .send(&format!(r#"{{"src":"n2","dest":"n1","body":{{"type":"accept_ok","in_reply_to":3,"key":{key},"ballot":{{"counter":{counter},"node":"n1"}}}}}}"#))
+            .request("c2", r#"{"type":"write","key":7,"value":3}"#)
+            .reply("n2", r#"{"type":"prepare_ok","key":7,"ballot":{"counter":1,"node":"n1"},"accepted":{"ballot":{"counter":0,"node":""},"value":null}}"#)
+            .reply("n2", &format!(r#"{{"type":"accept_ok","key":{key},"ballot":{{"counter":{counter},"node":"n1"}}}}"#))
             .finish();
         assert_eq!(transcript.contains("write_ok"), is_counted, "{transcript}");
     }
@@ -91,10 +91,10 @@ fn an_acceptance_for_another_key_or_ballot_is_not_counted() {
 #[test]
 fn after_a_rejection_the_next_ballot_is_higher_than_the_promised_one() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":1,"key":0}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"rejected","in_reply_to":1,"promised":{"counter":40,"node":"n3"}}}"#)
+        .request("c2", r#"{"type":"read","key":0}"#)
+        .reply("n2", r#"{"type":"rejected","promised":{"counter":40,"node":"n3"}}"#)
         .advance(Duration::from_millis(500))
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":2,"key":0}}"#)
+        .request("c2", r#"{"type":"read","key":0}"#)
         .finish();
     assert!(transcript.contains(r#""ballot":{"counter":41,"node":"n1"}"#), "{transcript}");
 }
@@ -102,12 +102,12 @@ fn after_a_rejection_the_next_ballot_is_higher_than_the_promised_one() {
 #[test]
 fn a_read_through_another_majority_returns_the_written_value() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"write","msg_id":1,"key":0,"value":7}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"prepare_ok","in_reply_to":1,"key":0,"ballot":{"counter":1,"node":"n1"},"accepted":{"ballot":{"counter":0,"node":""},"value":null}}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"accept_ok","in_reply_to":3,"key":0,"ballot":{"counter":1,"node":"n1"}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":2,"key":0}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"prepare_ok","in_reply_to":6,"key":0,"ballot":{"counter":2,"node":"n1"},"accepted":{"ballot":{"counter":0,"node":""},"value":null}}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"accept_ok","in_reply_to":8,"key":0,"ballot":{"counter":2,"node":"n1"}}}"#)
+        .request("c2", r#"{"type":"write","key":0,"value":7}"#)
+        .reply("n2", r#"{"type":"prepare_ok","key":0,"ballot":{"counter":1,"node":"n1"},"accepted":{"ballot":{"counter":0,"node":""},"value":null}}"#)
+        .reply("n2", r#"{"type":"accept_ok","key":0,"ballot":{"counter":1,"node":"n1"}}"#)
+        .request("c2", r#"{"type":"read","key":0}"#)
+        .reply("n3", r#"{"type":"prepare_ok","key":0,"ballot":{"counter":2,"node":"n1"},"accepted":{"ballot":{"counter":0,"node":""},"value":null}}"#)
+        .reply("n3", r#"{"type":"accept_ok","key":0,"ballot":{"counter":2,"node":"n1"}}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

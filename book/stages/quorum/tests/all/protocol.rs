@@ -15,9 +15,12 @@ fn start() -> Transcript {
 #[test]
 fn a_write_gets_a_later_timestamp_than_a_majority_has() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"write","msg_id":1,"key":0,"value":7}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"query_ok","in_reply_to":1,"accepted":{"ballot":{"counter":4,"node":"n3"},"value":5}}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"update_ok","in_reply_to":4}}"#)
+        .request("c2", r#"{"type":"write","key":0,"value":7}"#)
+        .reply(
+            "n2",
+            r#"{"type":"query_ok","accepted":{"ballot":{"counter":4,"node":"n3"},"value":5}}"#,
+        )
+        .reply("n3", r#"{"type":"update_ok"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -25,9 +28,12 @@ fn a_write_gets_a_later_timestamp_than_a_majority_has() {
 #[test]
 fn a_read_writes_its_value_back_before_it_answers() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":1,"key":0}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"query_ok","in_reply_to":1,"accepted":{"ballot":{"counter":4,"node":"n3"},"value":5}}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"update_ok","in_reply_to":4}}"#)
+        .request("c2", r#"{"type":"read","key":0}"#)
+        .reply(
+            "n2",
+            r#"{"type":"query_ok","accepted":{"ballot":{"counter":4,"node":"n3"},"value":5}}"#,
+        )
+        .reply("n3", r#"{"type":"update_ok"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -35,9 +41,9 @@ fn a_read_writes_its_value_back_before_it_answers() {
 #[test]
 fn an_earlier_write_does_not_replace_a_later_one() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"update","msg_id":1,"key":0,"proposal":{"ballot":{"counter":2,"node":"n2"},"value":7}}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"update","msg_id":1,"key":0,"proposal":{"ballot":{"counter":1,"node":"n3"},"value":8}}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"query","msg_id":2,"key":0}}"#)
+        .request("n2", r#"{"type":"update","key":0,"proposal":{"ballot":{"counter":2,"node":"n2"},"value":7}}"#)
+        .request("n3", r#"{"type":"update","key":0,"proposal":{"ballot":{"counter":1,"node":"n3"},"value":8}}"#)
+        .request("n3", r#"{"type":"query","key":0}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -45,9 +51,12 @@ fn an_earlier_write_does_not_replace_a_later_one() {
 #[test]
 fn a_write_fails_definitely_in_phase_1_and_indefinitely_in_phase_2() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"write","msg_id":1,"key":0,"value":7}}"#)
-        .send(r#"{"src":"c3","dest":"n1","body":{"type":"write","msg_id":1,"key":1,"value":8}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"query_ok","in_reply_to":3,"accepted":{"ballot":{"counter":0,"node":""},"value":null}}}"#)
+        .request("c2", r#"{"type":"write","key":0,"value":7}"#)
+        .request("c3", r#"{"type":"write","key":1,"value":8}"#)
+        .reply(
+            "n2",
+            r#"{"type":"query_ok","accepted":{"ballot":{"counter":0,"node":""},"value":null}}"#,
+        )
         .advance(Duration::from_millis(500))
         .finish();
     insta::assert_snapshot!(transcript);

@@ -14,25 +14,25 @@ fn start() -> Transcript {
 
 /// A node that has won the election of term 1.
 fn leader() -> Transcript {
-    start().advance(Duration::from_secs(1)).send(
-        r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":1,"term":1,"vote_granted":true}}"#,
-    )
+    start()
+        .advance(Duration::from_secs(1))
+        .reply("n2", r#"{"type":"request_vote_ok","term":1,"vote_granted":true}"#)
 }
 
 /// A node that has won the election of term 2.
 fn leader_of_term_2() -> Transcript {
     start()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
+        .request("n3", r#"{"type":"request_vote","term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}"#)
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":1,"term":2,"vote_granted":true}}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":2,"vote_granted":true}"#)
 }
 
 #[test]
 fn a_second_copy_gets_the_result_of_the_first() {
     let transcript = leader()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"submit","msg_id":1,"id":42,"txn":[["append",1,7],["r",1,null]]}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"submit","msg_id":2,"id":42,"txn":[["append",1,7],["r",1,null]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":7,"term":1,"success":true}}"#)
+        .request("n3", r#"{"type":"submit","id":42,"txn":[["append",1,7],["r",1,null]]}"#)
+        .request("n3", r#"{"type":"submit","id":42,"txn":[["append",1,7],["r",1,null]]}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":1,"success":true}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -40,13 +40,13 @@ fn a_second_copy_gets_the_result_of_the_first() {
 #[test]
 fn a_retry_has_the_same_id() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"entries":[],"leader_commit":0}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"error","in_reply_to":1,"code":11}}"#)
+        .request("n2", r#"{"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"entries":[],"leader_commit":0}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("n2", r#"{"type":"error","code":11}"#)
         .advance(Duration::from_millis(400))
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":2,"leader_id":"n3","prev_log_index":0,"prev_log_term":0,"entries":[],"leader_commit":0}}"#)
+        .request("n3", r#"{"type":"append_entries","term":2,"leader_id":"n3","prev_log_index":0,"prev_log_term":0,"entries":[],"leader_commit":0}"#)
         .advance(Duration::from_millis(100))
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"txn_ok","in_reply_to":2,"txn":[["append",1,7]]}}"#)
+        .reply("n3", r#"{"type":"txn_ok","txn":[["append",1,7]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -54,7 +54,7 @@ fn a_retry_has_the_same_id() {
 #[test]
 fn the_last_error_is_indefinite() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
         .advance(Duration::from_millis(1500))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -64,9 +64,9 @@ fn the_last_error_is_indefinite() {
 #[test]
 fn a_vote_from_an_earlier_term_is_not_counted_whatever_its_message_id() {
     let transcript = start()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
+        .request("n3", r#"{"type":"request_vote","term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}"#)
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":1,"term":1,"vote_granted":true}}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":1,"vote_granted":true}"#)
         .finish();
     assert!(transcript.contains(r#""term":2,"candidate_id":"n1""#), "{transcript}");
     assert!(!transcript.contains("leader of term"), "{transcript}");
@@ -76,8 +76,8 @@ fn a_vote_from_an_earlier_term_is_not_counted_whatever_its_message_id() {
 fn an_acknowledgement_from_an_earlier_term_is_not_counted_whatever_its_message_id() {
     let acknowledged_in = |term| {
         leader_of_term_2()
-            .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-            .send(&format!(r#"{{"src":"n2","dest":"n1","body":{{"type":"append_entries_ok","in_reply_to":5,"term":{term},"success":true}}}}"#))
+            .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+            .reply("n2", &format!(r#"{{"type":"append_entries_ok","term":{term},"success":true}}"#))
             .finish()
     };
     assert!(acknowledged_in(2).contains("txn_ok"));

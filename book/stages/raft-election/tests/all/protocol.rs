@@ -14,16 +14,16 @@ fn start() -> Transcript {
 
 /// A node that has won the election of term 1.
 fn leader() -> Transcript {
-    start().advance(Duration::from_secs(1)).send(
-        r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":1,"term":1,"vote_granted":true}}"#,
-    )
+    start()
+        .advance(Duration::from_secs(1))
+        .reply("n2", r#"{"type":"request_vote_ok","term":1,"vote_granted":true}"#)
 }
 
 #[test]
 fn a_leader_sends_heartbeats_and_generates_ids() {
     let transcript = leader()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"generate","msg_id":1}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"generate","msg_id":2}}"#)
+        .request("c2", r#"{"type":"generate"}"#)
+        .request("c2", r#"{"type":"generate"}"#)
         .advance(Duration::from_millis(100))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -32,10 +32,10 @@ fn a_leader_sends_heartbeats_and_generates_ids() {
 #[test]
 fn a_node_votes_once_per_term() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":1,"candidate_id":"n2"}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":1,"candidate_id":"n3"}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":2,"term":2,"candidate_id":"n3"}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote","msg_id":2,"term":1,"candidate_id":"n2"}}"#)
+        .request("n2", r#"{"type":"request_vote","term":1,"candidate_id":"n2"}"#)
+        .request("n3", r#"{"type":"request_vote","term":1,"candidate_id":"n3"}"#)
+        .request("n3", r#"{"type":"request_vote","term":2,"candidate_id":"n3"}"#)
+        .request("n2", r#"{"type":"request_vote","term":1,"candidate_id":"n2"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -43,8 +43,8 @@ fn a_node_votes_once_per_term() {
 #[test]
 fn a_later_term_deposes_a_leader() {
     let transcript = leader()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":4,"term":2,"success":false}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"generate","msg_id":1}}"#)
+        .reply("n3", r#"{"type":"append_entries_ok","term":2,"success":false}"#)
+        .request("c2", r#"{"type":"generate"}"#)
         .advance(Duration::from_millis(200))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -54,9 +54,9 @@ fn a_later_term_deposes_a_leader() {
 fn votes_of_an_earlier_term_do_not_elect() {
     let transcript = start()
         .advance(Duration::from_millis(1000))
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":2,"candidate_id":"n3"}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":1,"term":1,"vote_granted":true}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"generate","msg_id":1}}"#)
+        .request("n3", r#"{"type":"request_vote","term":2,"candidate_id":"n3"}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":1,"vote_granted":true}"#)
+        .request("c2", r#"{"type":"generate"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -64,9 +64,9 @@ fn votes_of_an_earlier_term_do_not_elect() {
 #[test]
 fn a_follower_forwards_requests_to_its_leader() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":1,"leader_id":"n2"}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"generate","msg_id":1}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"generate_ok","in_reply_to":1,"id":[1,1]}}"#)
+        .request("n2", r#"{"type":"append_entries","term":1,"leader_id":"n2"}"#)
+        .request("c2", r#"{"type":"generate"}"#)
+        .reply("n2", r#"{"type":"generate_ok","id":[1,1]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -75,9 +75,9 @@ fn a_follower_forwards_requests_to_its_leader() {
 #[test]
 fn a_vote_from_an_earlier_term_is_not_counted_whatever_its_message_id() {
     let transcript = start()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":1,"candidate_id":"n3"}}"#)
+        .request("n3", r#"{"type":"request_vote","term":1,"candidate_id":"n3"}"#)
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":1,"term":1,"vote_granted":true}}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":1,"vote_granted":true}"#)
         .finish();
     assert!(transcript.contains(r#""term":2,"candidate_id":"n1""#), "{transcript}");
     assert!(!transcript.contains("leader of term"), "{transcript}");

@@ -16,15 +16,15 @@ fn start() -> Transcript {
 fn leader() -> Transcript {
     start()
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"pre_vote_ok","in_reply_to":1,"term":0,"vote_granted":true}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":3,"term":1,"vote_granted":true}}"#)
+        .reply("n2", r#"{"type":"pre_vote_ok","term":0,"vote_granted":true}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":1,"vote_granted":true}"#)
 }
 
 #[test]
 fn a_leader_without_replies_steps_down_and_keeps_its_vote() {
     let transcript = leader()
         .advance(Duration::from_millis(1100))
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
+        .request("n3", r#"{"type":"request_vote","term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -35,7 +35,7 @@ fn replies_from_a_majority_keep_a_leader_in_office() {
         .advance(Duration::from_millis(600))
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":5,"term":1,"success":true}}"#)
         .advance(Duration::from_millis(600))
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"pre_vote","msg_id":1,"term":2,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
+        .request("n3", r#"{"type":"pre_vote","term":2,"candidate_id":"n3","last_log_index":0,"last_log_term":0}"#)
         .finish();
     assert!(transcript.contains(r#""vote_granted":false"#), "{transcript}");
 }
@@ -49,11 +49,11 @@ fn a_node_without_replies_never_starts_a_term() {
 #[test]
 fn a_pre_vote_is_rejected_while_the_leader_is_live() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"entries":[],"leader_commit":0}}"#)
+        .request("n2", r#"{"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"entries":[],"leader_commit":0}"#)
         .advance(Duration::from_millis(499))
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"pre_vote","msg_id":1,"term":2,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
+        .request("n3", r#"{"type":"pre_vote","term":2,"candidate_id":"n3","last_log_index":0,"last_log_term":0}"#)
         .advance(Duration::from_millis(1))
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"pre_vote","msg_id":2,"term":2,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
+        .request("n3", r#"{"type":"pre_vote","term":2,"candidate_id":"n3","last_log_index":0,"last_log_term":0}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -61,8 +61,8 @@ fn a_pre_vote_is_rejected_while_the_leader_is_live() {
 #[test]
 fn granting_a_pre_vote_changes_neither_term_nor_vote() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"pre_vote","msg_id":1,"term":5,"candidate_id":"n2","last_log_index":0,"last_log_term":0}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
+        .request("n2", r#"{"type":"pre_vote","term":5,"candidate_id":"n2","last_log_index":0,"last_log_term":0}"#)
+        .request("n3", r#"{"type":"request_vote","term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -70,9 +70,9 @@ fn granting_a_pre_vote_changes_neither_term_nor_vote() {
 #[test]
 fn a_pre_vote_is_rejected_if_its_log_is_behind() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"entries":[{"term":1,"id":42,"txn":[]}],"leader_commit":0}}"#)
+        .request("n2", r#"{"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"entries":[{"term":1,"id":42,"txn":[]}],"leader_commit":0}"#)
         .advance(Duration::from_millis(500))
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"pre_vote","msg_id":1,"term":2,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
+        .request("n3", r#"{"type":"pre_vote","term":2,"candidate_id":"n3","last_log_index":0,"last_log_term":0}"#)
         .finish();
     assert!(transcript.contains(r#""vote_granted":false"#), "{transcript}");
 }
@@ -81,8 +81,8 @@ fn a_pre_vote_is_rejected_if_its_log_is_behind() {
 fn a_rejected_pre_candidate_adopts_the_later_term() {
     let transcript = start()
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"pre_vote_ok","in_reply_to":1,"term":7,"vote_granted":false}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"pre_vote_ok","in_reply_to":2,"term":7,"vote_granted":false}}"#)
+        .reply("n2", r#"{"type":"pre_vote_ok","term":7,"vote_granted":false}"#)
+        .reply("n3", r#"{"type":"pre_vote_ok","term":7,"vote_granted":false}"#)
         .advance(Duration::from_secs(1))
         .finish();
     assert!(transcript.contains(r#""type":"pre_vote","term":8"#), "{transcript}");
@@ -91,10 +91,10 @@ fn a_rejected_pre_candidate_adopts_the_later_term() {
 #[test]
 fn a_heartbeat_ends_a_pre_vote() {
     let transcript = start()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":1,"leader_id":"n3","prev_log_index":0,"prev_log_term":0,"entries":[],"leader_commit":0}}"#)
+        .request("n3", r#"{"type":"append_entries","term":1,"leader_id":"n3","prev_log_index":0,"prev_log_term":0,"entries":[],"leader_commit":0}"#)
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"append_entries","msg_id":2,"term":1,"leader_id":"n3","prev_log_index":0,"prev_log_term":0,"entries":[],"leader_commit":0}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"pre_vote_ok","in_reply_to":1,"term":1,"vote_granted":true}}"#)
+        .request("n3", r#"{"type":"append_entries","term":1,"leader_id":"n3","prev_log_index":0,"prev_log_term":0,"entries":[],"leader_commit":0}"#)
+        .reply("n2", r#"{"type":"pre_vote_ok","term":1,"vote_granted":true}"#)
         .finish();
     assert!(transcript.contains(r#""type":"pre_vote""#), "{transcript}");
     assert!(!transcript.contains("request_vote"), "{transcript}");
@@ -103,9 +103,9 @@ fn a_heartbeat_ends_a_pre_vote() {
 #[test]
 fn a_follower_forwards_a_transaction_to_its_leader() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"entries":[],"leader_commit":0}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"txn_ok","in_reply_to":1,"txn":[["append",1,7]]}}"#)
+        .request("n2", r#"{"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"entries":[],"leader_commit":0}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("n2", r#"{"type":"txn_ok","txn":[["append",1,7]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

@@ -12,16 +12,17 @@ fn follower(terms: &[u64]) -> Transcript {
     let term = terms.last().expect("an entry");
     Transcript::new::<Server>(1)
         .send(r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1","n2","n3"]}}"#)
-        .send(&format!(r#"{{"src":"n3","dest":"n1","body":{{"type":"append_entries","msg_id":1,"term":{term},"leader_id":"n3","prev_log_index":0,"prev_log_term":0,"entries":[{entries}],"leader_commit":0}}}}"#))
+        .request("n3", &format!(r#"{{"type":"append_entries","term":{term},"leader_id":"n3","prev_log_index":0,"prev_log_term":0,"entries":[{entries}],"leader_commit":0}}"#))
 }
 
 /// The request that a new leader sends after a follower has rejected its first. Each is given as the terms of its log.
 fn request_after_rejection(leader_log: &[u64], follower_log: &[u64]) -> String {
     let term = leader_log.last().expect("an entry") + 1;
     let leader = || {
-        follower(leader_log)
-            .advance(Duration::from_secs(1))
-            .send(&format!(r#"{{"src":"n2","dest":"n1","body":{{"type":"request_vote_ok","in_reply_to":1,"term":{term},"vote_granted":true}}}}"#))
+        follower(leader_log).advance(Duration::from_secs(1)).reply(
+            "n2",
+            &format!(r#"{{"type":"request_vote_ok","term":{term},"vote_granted":true}}"#),
+        )
     };
     let rejection = last_to_n2(follower(follower_log).send(&last_to_n2(leader())));
     assert!(rejection.contains(r#""success":false"#), "{rejection}");

@@ -14,26 +14,26 @@ fn start() -> Transcript {
 
 /// A node that has won the election of term 1.
 fn leader() -> Transcript {
-    start().advance(Duration::from_secs(1)).send(
-        r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":1,"term":1,"vote_granted":true}}"#,
-    )
+    start()
+        .advance(Duration::from_secs(1))
+        .reply("n2", r#"{"type":"request_vote_ok","term":1,"vote_granted":true}"#)
 }
 
 /// A node that has won the election of term 2.
 fn leader_of_term_2() -> Transcript {
     start()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
+        .request("n3", r#"{"type":"request_vote","term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}"#)
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":1,"term":2,"vote_granted":true}}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":2,"vote_granted":true}"#)
 }
 
 #[test]
 fn a_follower_is_sent_only_what_it_has_not_acknowledged() {
     let transcript = leader()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":5,"term":1,"success":true}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":2,"txn":[["r",1,null]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":7,"term":1,"success":true}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":1,"success":true}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null]]}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":1,"success":true}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -41,9 +41,9 @@ fn a_follower_is_sent_only_what_it_has_not_acknowledged() {
 #[test]
 fn entries_that_do_not_continue_the_log_are_rejected() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"entries":[{"term":1,"txn":[["append",1,7]]}],"leader_commit":0}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":2,"leader_id":"n3","prev_log_index":2,"prev_log_term":1,"entries":[{"term":2,"txn":[["append",1,9]]}],"leader_commit":0}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"append_entries","msg_id":2,"term":2,"leader_id":"n3","prev_log_index":1,"prev_log_term":2,"entries":[{"term":2,"txn":[["append",1,9]]}],"leader_commit":0}}"#)
+        .request("n2", r#"{"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"entries":[{"term":1,"txn":[["append",1,7]]}],"leader_commit":0}"#)
+        .request("n3", r#"{"type":"append_entries","term":2,"leader_id":"n3","prev_log_index":2,"prev_log_term":1,"entries":[{"term":2,"txn":[["append",1,9]]}],"leader_commit":0}"#)
+        .request("n3", r#"{"type":"append_entries","term":2,"leader_id":"n3","prev_log_index":1,"prev_log_term":2,"entries":[{"term":2,"txn":[["append",1,9]]}],"leader_commit":0}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -51,9 +51,9 @@ fn entries_that_do_not_continue_the_log_are_rejected() {
 #[test]
 fn a_conflicting_entry_is_replaced_before_it_is_committed() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"entries":[{"term":1,"txn":[["append",1,7]]},{"term":1,"txn":[["append",1,8]]}],"leader_commit":0}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":2,"leader_id":"n3","prev_log_index":1,"prev_log_term":1,"entries":[],"leader_commit":2}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"append_entries","msg_id":2,"term":2,"leader_id":"n3","prev_log_index":1,"prev_log_term":1,"entries":[{"term":2,"txn":[["append",1,9]]}],"leader_commit":2}}"#)
+        .request("n2", r#"{"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"entries":[{"term":1,"txn":[["append",1,7]]},{"term":1,"txn":[["append",1,8]]}],"leader_commit":0}"#)
+        .request("n3", r#"{"type":"append_entries","term":2,"leader_id":"n3","prev_log_index":1,"prev_log_term":1,"entries":[],"leader_commit":2}"#)
+        .request("n3", r#"{"type":"append_entries","term":2,"leader_id":"n3","prev_log_index":1,"prev_log_term":1,"entries":[{"term":2,"txn":[["append",1,9]]}],"leader_commit":2}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -71,12 +71,12 @@ fn a_delayed_request_does_not_truncate_the_log() {
 #[test]
 fn an_entry_of_an_earlier_term_is_committed_only_with_one_of_this_term() {
     let transcript = start()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":1,"leader_id":"n3","prev_log_index":0,"prev_log_term":0,"entries":[{"term":1,"txn":[["append",1,7]]}],"leader_commit":0}}"#)
+        .request("n3", r#"{"type":"append_entries","term":1,"leader_id":"n3","prev_log_index":0,"prev_log_term":0,"entries":[{"term":1,"txn":[["append",1,7]]}],"leader_commit":0}"#)
         .advance(Duration::from_millis(1000))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":1,"term":2,"vote_granted":true}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":3,"term":2,"success":true}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["r",1,null]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":5,"term":2,"success":true}}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":2,"vote_granted":true}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":2,"success":true}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null]]}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":2,"success":true}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -85,9 +85,9 @@ fn an_entry_of_an_earlier_term_is_committed_only_with_one_of_this_term() {
 #[test]
 fn a_vote_from_an_earlier_term_is_not_counted_whatever_its_message_id() {
     let transcript = start()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
+        .request("n3", r#"{"type":"request_vote","term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}"#)
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":1,"term":1,"vote_granted":true}}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":1,"vote_granted":true}"#)
         .finish();
     assert!(transcript.contains(r#""term":2,"candidate_id":"n1""#), "{transcript}");
     assert!(!transcript.contains("leader of term"), "{transcript}");
@@ -97,8 +97,8 @@ fn a_vote_from_an_earlier_term_is_not_counted_whatever_its_message_id() {
 fn an_acknowledgement_from_an_earlier_term_is_not_counted_whatever_its_message_id() {
     let acknowledged_in = |term| {
         leader_of_term_2()
-            .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-            .send(&format!(r#"{{"src":"n2","dest":"n1","body":{{"type":"append_entries_ok","in_reply_to":5,"term":{term},"success":true}}}}"#))
+            .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+            .reply("n2", &format!(r#"{{"type":"append_entries_ok","term":{term},"success":true}}"#))
             .finish()
     };
     assert!(acknowledged_in(2).contains("txn_ok"));

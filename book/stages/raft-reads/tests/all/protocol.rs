@@ -16,16 +16,16 @@ fn start() -> Transcript {
 fn leader() -> Transcript {
     start()
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"pre_vote_ok","in_reply_to":1,"term":0,"vote_granted":true}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":3,"term":1,"vote_granted":true}}"#)
+        .reply("n2", r#"{"type":"pre_vote_ok","term":0,"vote_granted":true}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":1,"vote_granted":true}"#)
 }
 
 #[test]
 fn a_read_is_answered_after_heartbeats_without_an_entry() {
     let transcript = leader()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":5,"term":1,"success":true}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["r",1,null]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":7,"term":1,"success":true}}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":1,"success":true}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null]]}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":1,"success":true}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -34,8 +34,8 @@ fn a_read_is_answered_after_heartbeats_without_an_entry() {
 fn only_a_heartbeat_sent_after_a_read_confirms_it() {
     let acknowledging = |msg_id| {
         leader()
-            .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":5,"term":1,"success":true}}"#)
-            .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["r",1,null]]}}"#)
+            .reply("n2", r#"{"type":"append_entries_ok","term":1,"success":true}"#)
+            .request("c2", r#"{"type":"txn","txn":[["r",1,null]]}"#)
             .send(&format!(r#"{{"src":"n3","dest":"n1","body":{{"type":"append_entries_ok","in_reply_to":{msg_id},"term":1,"success":true}}}}"#))
             .finish()
     };
@@ -46,14 +46,14 @@ fn only_a_heartbeat_sent_after_a_read_confirms_it() {
 #[test]
 fn a_read_waits_until_the_no_op_entry_is_committed() {
     let transcript = start()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":1,"leader_id":"n3","prev_log_index":0,"prev_log_term":0,"entries":[{"term":1,"id":42,"txn":[["append",1,7]]}],"leader_commit":0}}"#)
+        .request("n3", r#"{"type":"append_entries","term":1,"leader_id":"n3","prev_log_index":0,"prev_log_term":0,"entries":[{"term":1,"id":42,"txn":[["append",1,7]]}],"leader_commit":0}"#)
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"pre_vote_ok","in_reply_to":1,"term":1,"vote_granted":true}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":3,"term":2,"vote_granted":true}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["r",1,null]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":7,"term":2,"success":false,"conflict":{"term":null,"index":1}}}"#)
+        .reply("n2", r#"{"type":"pre_vote_ok","term":1,"vote_granted":true}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":2,"vote_granted":true}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null]]}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":2,"success":false,"conflict":{"term":null,"index":1}}"#)
         .advance(Duration::from_millis(100))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":9,"term":2,"success":true}}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":2,"success":true}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -61,18 +61,17 @@ fn a_read_waits_until_the_no_op_entry_is_committed() {
 #[test]
 fn a_deposed_leader_does_not_answer_a_read() {
     let transcript = leader()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":5,"term":1,"success":true}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"submit","msg_id":1,"id":42,"txn":[["r",1,null]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":7,"term":2,"success":false}}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":1,"success":true}"#)
+        .request("n3", r#"{"type":"submit","id":42,"txn":[["r",1,null]]}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":2,"success":false}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
 
 #[test]
 fn a_transaction_that_also_appends_gets_an_entry() {
-    let transcript = leader()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["r",1,null],["append",1,7]]}}"#)
-        .finish();
+    let transcript =
+        leader().request("c2", r#"{"type":"txn","txn":[["r",1,null],["append",1,7]]}"#).finish();
     assert!(
         transcript.contains(r#""txn":[["r",1,null],["append",1,7]]}],"leader_commit""#),
         "{transcript}"

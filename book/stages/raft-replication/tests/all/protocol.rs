@@ -14,25 +14,25 @@ fn start() -> Transcript {
 
 /// A node that has won the election of term 1.
 fn leader() -> Transcript {
-    start().advance(Duration::from_secs(1)).send(
-        r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":1,"term":1,"vote_granted":true}}"#,
-    )
+    start()
+        .advance(Duration::from_secs(1))
+        .reply("n2", r#"{"type":"request_vote_ok","term":1,"vote_granted":true}"#)
 }
 
 /// A node that has won the election of term 2.
 fn leader_of_term_2() -> Transcript {
     start()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
+        .request("n3", r#"{"type":"request_vote","term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}"#)
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":1,"term":2,"vote_granted":true}}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":2,"vote_granted":true}"#)
 }
 
 #[test]
 fn a_transaction_is_answered_once_a_majority_has_it() {
     let transcript = leader()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7],["r",1,null]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7],["r",1,null]]}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":3,"term":1,"success":true}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":5,"term":1,"success":true}}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":1,"success":true}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -40,8 +40,8 @@ fn a_transaction_is_answered_once_a_majority_has_it() {
 #[test]
 fn a_deposed_leader_does_not_know_the_outcome() {
     let transcript = leader()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":5,"term":2,"success":false}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":2,"success":false}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -49,10 +49,10 @@ fn a_deposed_leader_does_not_know_the_outcome() {
 #[test]
 fn only_an_up_to_date_candidate_gets_a_vote() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":2,"leader_id":"n2","state":{"term":2,"index":2,"lists":{"1":[7,8]}}}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":3,"candidate_id":"n3","last_log_index":5,"last_log_term":1}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":2,"term":4,"candidate_id":"n3","last_log_index":1,"last_log_term":2}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":3,"term":5,"candidate_id":"n3","last_log_index":2,"last_log_term":2}}"#)
+        .request("n2", r#"{"type":"append_entries","term":2,"leader_id":"n2","state":{"term":2,"index":2,"lists":{"1":[7,8]}}}"#)
+        .request("n3", r#"{"type":"request_vote","term":3,"candidate_id":"n3","last_log_index":5,"last_log_term":1}"#)
+        .request("n3", r#"{"type":"request_vote","term":4,"candidate_id":"n3","last_log_index":1,"last_log_term":2}"#)
+        .request("n3", r#"{"type":"request_vote","term":5,"candidate_id":"n3","last_log_index":2,"last_log_term":2}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -62,7 +62,7 @@ fn a_delayed_request_does_not_replace_a_later_state() {
     let transcript = start()
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries","msg_id":2,"term":1,"leader_id":"n2","state":{"term":1,"index":2,"lists":{"1":[7,8]}}}}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries","msg_id":1,"term":1,"leader_id":"n2","state":{"term":1,"index":1,"lists":{"1":[7]}}}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":2,"candidate_id":"n3","last_log_index":1,"last_log_term":1}}"#)
+        .request("n3", r#"{"type":"request_vote","term":2,"candidate_id":"n3","last_log_index":1,"last_log_term":1}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -70,8 +70,8 @@ fn a_delayed_request_does_not_replace_a_later_state() {
 #[test]
 fn invalid_requests_get_error_replies() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["w",1,7]]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":2,"txn":[["append",1,null]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["w",1,7]]}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,null]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -80,9 +80,9 @@ fn invalid_requests_get_error_replies() {
 #[test]
 fn a_vote_from_an_earlier_term_is_not_counted_whatever_its_message_id() {
     let transcript = start()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
+        .request("n3", r#"{"type":"request_vote","term":1,"candidate_id":"n3","last_log_index":0,"last_log_term":0}"#)
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":1,"term":1,"vote_granted":true}}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":1,"vote_granted":true}"#)
         .finish();
     assert!(transcript.contains(r#""term":2,"candidate_id":"n1""#), "{transcript}");
     assert!(!transcript.contains("leader of term"), "{transcript}");
@@ -92,8 +92,8 @@ fn a_vote_from_an_earlier_term_is_not_counted_whatever_its_message_id() {
 fn an_acknowledgement_from_an_earlier_term_is_not_counted_whatever_its_message_id() {
     let acknowledged_in = |term| {
         leader_of_term_2()
-            .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-            .send(&format!(r#"{{"src":"n2","dest":"n1","body":{{"type":"append_entries_ok","in_reply_to":5,"term":{term},"success":true}}}}"#))
+            .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+            .reply("n2", &format!(r#"{{"type":"append_entries_ok","term":{term},"success":true}}"#))
             .finish()
     };
     assert!(acknowledged_in(2).contains("txn_ok"));

@@ -16,8 +16,8 @@ fn start() -> Transcript {
 fn leader() -> Transcript {
     start()
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"pre_vote_ok","in_reply_to":1,"term":0,"vote_granted":true}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":3,"term":1,"vote_granted":true}}"#)
+        .reply("n2", r#"{"type":"pre_vote_ok","term":0,"vote_granted":true}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":1,"vote_granted":true}"#)
 }
 
 /// A request from n2, the leader of term 2, with entries of these terms after the index and term `prev`.
@@ -27,7 +27,7 @@ fn append_entries(prev: (usize, u64), terms: &[u64], leader_commit: usize) -> St
     let entries = terms.iter().map(entry).collect::<Vec<_>>().join(",");
     let (index, term) = prev;
     format!(
-        r#"{{"src":"n2","dest":"n1","body":{{"type":"append_entries","msg_id":1,"term":2,"leader_id":"n2","prev_log_index":{index},"prev_log_term":{term},"entries":[{entries}],"leader_commit":{leader_commit}}}}}"#
+        r#"{{"type":"append_entries","term":2,"leader_id":"n2","prev_log_index":{index},"prev_log_term":{term},"entries":[{entries}],"leader_commit":{leader_commit}}}"#
     )
 }
 
@@ -35,7 +35,7 @@ fn append_entries(prev: (usize, u64), terms: &[u64], leader_commit: usize) -> St
 fn install_snapshot(index: usize, term: u64) -> String {
     let state_machine = r#"{"lists":{"1":[7]},"clients":{"n3":{"first_pending":[1,1],"results":[[[1,1],[["append",1,7]]]]}}}"#;
     format!(
-        r#"{{"src":"n2","dest":"n1","body":{{"type":"install_snapshot","msg_id":1,"term":2,"leader_id":"n2","snapshot":{{"last_included_index":{index},"last_included_term":{term},"state_machine":{state_machine}}}}}}}"#
+        r#"{{"type":"install_snapshot","term":2,"leader_id":"n2","snapshot":{{"last_included_index":{index},"last_included_term":{term},"state_machine":{state_machine}}}}}"#
     )
 }
 
@@ -50,15 +50,15 @@ fn assert_log_ends_at(follower: Transcript, index: usize, term: u64) {
 #[test]
 fn a_follower_that_needs_compacted_entries_is_sent_the_snapshot() {
     let transcript = leader()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":5,"term":1,"success":true}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":7,"term":1,"success":true}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":2,"txn":[["append",1,8]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":9,"term":1,"success":true}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":3,"txn":[["append",1,9]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":11,"term":1,"success":true}}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":1,"success":true}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":1,"success":true}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,8]]}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":1,"success":true}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,9]]}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":1,"success":true}"#)
         .advance(Duration::from_millis(100))
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"install_snapshot_ok","in_reply_to":14,"term":1,"success":true}}"#)
+        .reply("n3", r#"{"type":"install_snapshot_ok","term":1,"success":true}"#)
         .advance(Duration::from_millis(100))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -67,45 +67,45 @@ fn a_follower_that_needs_compacted_entries_is_sent_the_snapshot() {
 #[test]
 fn a_snapshot_includes_the_deduplication_table() {
     let transcript = start()
-        .send(&install_snapshot(4, 1))
+        .request("n2", &install_snapshot(4, 1))
         .advance(Duration::from_secs(1))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"pre_vote_ok","in_reply_to":1,"term":2,"vote_granted":true}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"request_vote_ok","in_reply_to":3,"term":3,"vote_granted":true}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"submit","msg_id":1,"id":{"client":"n3","sequence":[1,1],"first_pending":[1,1]},"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"submit","msg_id":2,"id":{"client":"n3","sequence":[1,2],"first_pending":[1,2]},"txn":[["r",1,null]]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":9,"term":3,"success":true}}"#)
+        .reply("n2", r#"{"type":"pre_vote_ok","term":2,"vote_granted":true}"#)
+        .reply("n2", r#"{"type":"request_vote_ok","term":3,"vote_granted":true}"#)
+        .request("n3", r#"{"type":"submit","id":{"client":"n3","sequence":[1,1],"first_pending":[1,1]},"txn":[["append",1,7]]}"#)
+        .request("n3", r#"{"type":"submit","id":{"client":"n3","sequence":[1,2],"first_pending":[1,2]},"txn":[["r",1,null]]}"#)
+        .reply("n2", r#"{"type":"append_entries_ok","term":3,"success":true}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
 
 #[test]
 fn compaction_keeps_uncommitted_entries() {
-    assert_log_ends_at(start().send(&append_entries((0, 0), &[1, 1, 1, 1, 2], 4)), 5, 2);
+    assert_log_ends_at(start().request("n2", &append_entries((0, 0), &[1, 1, 1, 1, 2], 4)), 5, 2);
 }
 
 #[test]
 fn entries_that_a_snapshot_includes_are_skipped() {
-    let follower = start().send(&install_snapshot(4, 1));
-    assert_log_ends_at(follower.send(&append_entries((2, 1), &[1, 1, 2], 0)), 5, 2);
+    let follower = start().request("n2", &install_snapshot(4, 1));
+    assert_log_ends_at(follower.request("n2", &append_entries((2, 1), &[1, 1, 2], 0)), 5, 2);
 }
 
 #[test]
 fn a_snapshot_keeps_the_entries_that_follow_it() {
-    let follower = start().send(&append_entries((0, 0), &[1; 6], 0));
-    assert_log_ends_at(follower.send(&install_snapshot(4, 1)), 6, 1);
+    let follower = start().request("n2", &append_entries((0, 0), &[1; 6], 0));
+    assert_log_ends_at(follower.request("n2", &install_snapshot(4, 1)), 6, 1);
 }
 
 #[test]
 fn a_snapshot_replaces_a_log_that_has_diverged() {
-    let follower = start().send(&append_entries((0, 0), &[1; 6], 0));
-    assert_log_ends_at(follower.send(&install_snapshot(4, 2)), 4, 2);
+    let follower = start().request("n2", &append_entries((0, 0), &[1; 6], 0));
+    assert_log_ends_at(follower.request("n2", &install_snapshot(4, 2)), 4, 2);
 }
 
 #[test]
 fn a_snapshot_from_an_earlier_term_is_rejected() {
     let transcript = start()
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":3,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
-        .send(&install_snapshot(4, 1))
+        .request("n3", r#"{"type":"request_vote","term":3,"candidate_id":"n3","last_log_index":0,"last_log_term":0}"#)
+        .request("n2", &install_snapshot(4, 1))
         .finish();
     let rejection = r#""type":"install_snapshot_ok","term":3,"success":false"#;
     assert!(transcript.contains(rejection), "{transcript}");
@@ -113,6 +113,6 @@ fn a_snapshot_from_an_earlier_term_is_rejected() {
 
 #[test]
 fn a_delayed_snapshot_is_ignored() {
-    let follower = start().send(&install_snapshot(8, 2));
-    assert_log_ends_at(follower.send(&install_snapshot(4, 1)), 8, 2);
+    let follower = start().request("n2", &install_snapshot(8, 2));
+    assert_log_ends_at(follower.request("n2", &install_snapshot(4, 1)), 8, 2);
 }

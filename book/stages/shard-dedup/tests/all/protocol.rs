@@ -13,10 +13,10 @@ fn start() -> Transcript {
 #[test]
 fn an_append_is_applied_once_and_its_id_moves_with_the_shard() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"append","msg_id":1,"key":0,"value":7,"id":1}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"append","msg_id":2,"key":0,"value":7,"id":1}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"get","msg_id":3,"key":0}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"move","msg_id":4,"shard":0,"to":"n2"}}"#)
+        .request("c2", r#"{"type":"append","key":0,"value":7,"id":1}"#)
+        .request("c2", r#"{"type":"append","key":0,"value":7,"id":1}"#)
+        .request("c2", r#"{"type":"get","key":0}"#)
+        .request("c2", r#"{"type":"move","shard":0,"to":"n2"}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -24,10 +24,13 @@ fn an_append_is_applied_once_and_its_id_moves_with_the_shard() {
 #[test]
 fn an_append_that_the_previous_owner_applied_is_not_applied_again() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"move","msg_id":1,"shard":0,"to":"n2"}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"install","msg_id":1,"shard":0,"epoch":2,"data":{"lists":{"0":[7]},"applied":[1]}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"append","msg_id":2,"key":0,"value":7,"id":1}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"get","msg_id":3,"key":0}}"#)
+        .request("c2", r#"{"type":"move","shard":0,"to":"n2"}"#)
+        .request(
+            "n2",
+            r#"{"type":"install","shard":0,"epoch":2,"data":{"lists":{"0":[7]},"applied":[1]}}"#,
+        )
+        .request("c2", r#"{"type":"append","key":0,"value":7,"id":1}"#)
+        .request("c2", r#"{"type":"get","key":0}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -35,9 +38,9 @@ fn an_append_that_the_previous_owner_applied_is_not_applied_again() {
 #[test]
 fn a_retry_after_a_move_is_redirected_to_the_new_owner() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"append","msg_id":1,"key":0,"value":7,"id":1}}"#)
-        .send(r#"{"src":"c3","dest":"n1","body":{"type":"move","msg_id":1,"shard":0,"to":"n2"}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"append","msg_id":2,"key":0,"value":7,"id":1}}"#)
+        .request("c2", r#"{"type":"append","key":0,"value":7,"id":1}"#)
+        .request("c3", r#"{"type":"move","shard":0,"to":"n2"}"#)
+        .request("c2", r#"{"type":"append","key":0,"value":7,"id":1}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

@@ -15,11 +15,11 @@ fn start() -> Transcript {
 #[test]
 fn a_leaving_shard_is_resent_until_it_is_acknowledged() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"append","msg_id":1,"key":0,"value":7,"id":1}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"move","msg_id":2,"shard":0,"to":"n2"}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"get","msg_id":3,"key":0}}"#)
+        .request("c2", r#"{"type":"append","key":0,"value":7,"id":1}"#)
+        .request("c2", r#"{"type":"move","shard":0,"to":"n2"}"#)
+        .request("c2", r#"{"type":"get","key":0}"#)
         .advance(Duration::from_millis(700))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"install_ok","in_reply_to":2}}"#)
+        .reply("n2", r#"{"type":"install_ok"}"#)
         .advance(Duration::from_millis(2000))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -28,11 +28,11 @@ fn a_leaving_shard_is_resent_until_it_is_acknowledged() {
 #[test]
 fn an_install_of_the_current_epoch_is_acknowledged_and_ignored() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"move","msg_id":1,"shard":0,"to":"n2"}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"install","msg_id":1,"shard":0,"epoch":2,"data":{"lists":{"0":[5]}}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"append","msg_id":2,"key":0,"value":7,"id":1}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"install","msg_id":2,"shard":0,"epoch":2,"data":{"lists":{"0":[5]}}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"get","msg_id":3,"key":0}}"#)
+        .request("c2", r#"{"type":"move","shard":0,"to":"n2"}"#)
+        .request("n2", r#"{"type":"install","shard":0,"epoch":2,"data":{"lists":{"0":[5]}}}"#)
+        .request("c2", r#"{"type":"append","key":0,"value":7,"id":1}"#)
+        .request("n2", r#"{"type":"install","shard":0,"epoch":2,"data":{"lists":{"0":[5]}}}"#)
+        .request("c2", r#"{"type":"get","key":0}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

@@ -13,8 +13,8 @@ fn start() -> Transcript {
 #[test]
 fn a_transaction_reads_earlier_writes_and_its_own() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["r",1,null],["w",1,7],["r",1,null]]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":2,"txn":[["r",1,null],["r",2,null]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null],["w",1,7],["r",1,null]]}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null],["r",2,null]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -22,9 +22,9 @@ fn a_transaction_reads_earlier_writes_and_its_own() {
 #[test]
 fn invalid_requests_get_error_replies() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":2,"txn":[["w",1]]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":3,"txn":[["r",1,null]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .request("c2", r#"{"type":"txn","txn":[["w",1]]}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

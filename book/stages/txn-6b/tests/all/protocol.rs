@@ -15,8 +15,8 @@ fn start() -> Transcript {
 #[test]
 fn a_transaction_reads_earlier_writes_and_its_own() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["r",1,null],["w",1,7],["r",1,null]]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":2,"txn":[["r",1,null],["r",2,null]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null],["w",1,7],["r",1,null]]}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null],["r",2,null]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -24,10 +24,10 @@ fn a_transaction_reads_earlier_writes_and_its_own() {
 #[test]
 fn each_write_is_retried_until_it_is_acknowledged() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["w",1,7],["w",2,8]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["w",1,7],["w",2,8]]}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"replicate_ok","in_reply_to":1}}"#)
         .advance(Duration::from_millis(1500))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"replicate_ok","in_reply_to":3}}"#)
+        .reply("n2", r#"{"type":"replicate_ok"}"#)
         .advance(Duration::from_secs(60))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -36,9 +36,9 @@ fn each_write_is_retried_until_it_is_acknowledged() {
 #[test]
 fn the_write_with_the_higher_timestamp_wins() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"replicate","msg_id":1,"write":{"timestamp":5,"node":"n2","index":0,"key":1,"value":7}}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"replicate","msg_id":2,"write":{"timestamp":4,"node":"n2","index":0,"key":1,"value":8}}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["r",1,null],["w",1,9],["r",1,null]]}}"#)
+        .request("n2", r#"{"type":"replicate","write":{"timestamp":5,"node":"n2","index":0,"key":1,"value":7}}"#)
+        .request("n2", r#"{"type":"replicate","write":{"timestamp":4,"node":"n2","index":0,"key":1,"value":8}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null],["w",1,9],["r",1,null]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -46,9 +46,9 @@ fn the_write_with_the_higher_timestamp_wins() {
 #[test]
 fn invalid_requests_get_error_replies() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":2,"txn":[["w",1]]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":3,"txn":[["r",1,null]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .request("c2", r#"{"type":"txn","txn":[["w",1]]}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }

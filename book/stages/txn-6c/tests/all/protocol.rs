@@ -15,8 +15,8 @@ fn start() -> Transcript {
 #[test]
 fn a_transaction_reads_earlier_writes_and_its_own() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["r",1,null],["w",1,7],["r",1,null]]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":2,"txn":[["r",1,null],["r",2,null]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null],["w",1,7],["r",1,null]]}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null],["r",2,null]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -24,9 +24,9 @@ fn a_transaction_reads_earlier_writes_and_its_own() {
 #[test]
 fn all_writes_are_retried_together_until_they_are_acknowledged() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["w",1,7],["w",2,8]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["w",1,7],["w",2,8]]}"#)
         .advance(Duration::from_millis(1500))
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"replicate_ok","in_reply_to":2}}"#)
+        .reply("n2", r#"{"type":"replicate_ok"}"#)
         .advance(Duration::from_secs(60))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -35,9 +35,9 @@ fn all_writes_are_retried_together_until_they_are_acknowledged() {
 #[test]
 fn the_write_with_the_higher_timestamp_wins() {
     let transcript = start()
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"replicate","msg_id":1,"writes":[{"timestamp":5,"node":"n2","index":0,"key":1,"value":7}]}}"#)
-        .send(r#"{"src":"n2","dest":"n1","body":{"type":"replicate","msg_id":2,"writes":[{"timestamp":4,"node":"n2","index":0,"key":1,"value":8}]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["r",1,null],["w",1,9],["r",1,null]]}}"#)
+        .request("n2", r#"{"type":"replicate","writes":[{"timestamp":5,"node":"n2","index":0,"key":1,"value":7}]}"#)
+        .request("n2", r#"{"type":"replicate","writes":[{"timestamp":4,"node":"n2","index":0,"key":1,"value":8}]}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null],["w",1,9],["r",1,null]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
@@ -45,9 +45,9 @@ fn the_write_with_the_higher_timestamp_wins() {
 #[test]
 fn invalid_requests_get_error_replies() {
     let transcript = start()
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":1,"txn":[["append",1,7]]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":2,"txn":[["w",1]]}}"#)
-        .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":3,"txn":[["r",1,null]]}}"#)
+        .request("c2", r#"{"type":"txn","txn":[["append",1,7]]}"#)
+        .request("c2", r#"{"type":"txn","txn":[["w",1]]}"#)
+        .request("c2", r#"{"type":"txn","txn":[["r",1,null]]}"#)
         .finish();
     insta::assert_snapshot!(transcript);
 }
