@@ -170,8 +170,8 @@ impl<'a> Narrator<'a> {
         Line::new(invoked.time, self.rank(operation), text)
     }
 
-    /// An operation precedes the messages of its instant, unless a server had already sent one. The story then keeps the
-    /// journal's order.
+    /// An operation precedes the messages of its instant, unless a server had already sent one. The story then keeps
+    /// the journal's order.
     fn rank(&self, operation: &SentOperation) -> Rank {
         if let Some(request) = operation.request
             && let Some(&first) = self.first_server_messages.get(&operation.invoked.time)

@@ -89,47 +89,61 @@ impl fmt::Display for Range {
 
 /// Compares the final reads of `history` with what was added.
 pub fn check(history: &History, nodes: &NodeNames) -> CounterResults {
-    let (mut sum, mut acknowledged) = (0, 0);
+    let mut sum = 0;
+    let mut acknowledged = 0;
     let mut in_doubt = vec![];
     for (_, invocation, completion) in history.pairs().filter(|(_, event, _)| event.f == "add") {
         let delta = whole(invocation);
-        match completion.map(|event| event.kind) {
-            Some(Kind::Ok) => {
-                sum = delta.saturating_add(sum);
-                acknowledged += 1;
-            }
+        if completion.is_some_and(|event| event.kind == Kind::Ok) {
+            sum = delta.saturating_add(sum);
+            acknowledged += 1;
+        } else {
             // In this workload, an add may have taken effect even if the node replied with an error.
-            _ => in_doubt.push(delta),
+            in_doubt.push(delta);
         }
     }
     let (acceptable, is_lenient) = acceptable(sum, &in_doubt);
-    let reads = history.pairs().filter(|(_, event, _)| event.f == "read" && event.is_final);
-    let mut reads: Vec<_> = reads
-        .filter_map(|(operation, invocation, completion)| {
-            let completion = completion.filter(|event| event.kind == Kind::Ok)?;
-            Some((completion, whole(completion), operation.node, invocation))
-        })
-        .collect();
-    reads.sort_compact_by_key(|(completion, ..)| completion.index);
-    let is_wrong = |value| !acceptable.iter().any(|range| range.contains(value));
-    let wrong = reads.iter().filter(|(_, value, ..)| is_wrong(*value));
-    let errors: Vec<WrongSum> = wrong
-        .map(|&(completion, value, node, invocation)| WrongSum {
-            node: nodes[node].to_owned(),
-            invocation: invocation.clone(),
-            completion: completion.clone(),
-            value,
-        })
-        .collect();
+
+    let mut final_reads = vec![];
+    let mut errors = vec![];
+    for (node, invocation, completion) in successful_final_reads(history) {
+        let value = whole(completion);
+        final_reads.push(value);
+        if !acceptable.iter().any(|range| range.contains(value)) {
+            errors.push(WrongSum {
+                node: nodes[node].to_owned(),
+                invocation: invocation.clone(),
+                completion: completion.clone(),
+                value,
+            });
+        }
+    }
+
     CounterResults {
         verdict: Verdict::from_bool(errors.is_empty()),
         errors,
-        final_reads: reads.iter().map(|(_, value, ..)| *value).collect(),
+        final_reads,
         acknowledged,
         in_doubt: in_doubt.len(),
         acceptable,
         is_lenient,
     }
+}
+
+/// The node, invocation and completion of each successful final read, in the order of completion.
+fn successful_final_reads(history: &History) -> Vec<(usize, &Event, &Event)> {
+    let mut reads = vec![];
+    for (operation, invocation, completion) in history.pairs() {
+        if invocation.f == "read"
+            && invocation.is_final
+            && let Some(completion) = completion
+            && completion.kind == Kind::Ok
+        {
+            reads.push((operation.node, invocation, completion));
+        }
+    }
+    reads.sort_compact_by_key(|(_, _, completion)| completion.index);
+    reads
 }
 
 /// The integer in an event: an add's delta, or the sum that a read returned.

@@ -22,6 +22,46 @@ use crate::workload::imported::Notation;
 use crate::workload::{Explanation, Tile, WorkloadResults};
 
 impl TransactionResults {
+    /// The examples of anomalies that deserve an explanation, in the order of `ranked`. A valid run has none.
+    fn cases_to_explain(&self) -> Vec<(Anomaly, &Evidence)> {
+        if self.verdict() == Verdict::Valid {
+            return vec![];
+        }
+        let mut cases = vec![];
+        for anomaly in self.ranked() {
+            for evidence in &self.analysis.anomalies[&anomaly] {
+                if self.is_explainable(evidence) {
+                    cases.push((anomaly, evidence));
+                }
+            }
+        }
+        cases
+    }
+
+    fn is_explainable(&self, evidence: &Evidence) -> bool {
+        match evidence {
+            Evidence::Certain => false,
+            Evidence::Altered(_) => true,
+            Evidence::Cycle(links) if self.analysis.transactions.depends_on_duplicates(links) => {
+                false
+            }
+            _ => !self.involves_altered_reply(evidence),
+        }
+    }
+
+    /// A reply is altered if its keys or writes differ from its request. The checker trusts replies, so an anomaly that
+    /// involves an altered reply may not be real.
+    fn involves_altered_reply(&self, evidence: &Evidence) -> bool {
+        if !self.analysis.anomalies.contains_key(&Anomaly::AlteredReply) {
+            return false;
+        }
+        let transactions = &self.analysis.transactions;
+        transactions.involved(evidence).into_iter().any(|index| {
+            let transaction = &transactions.all[index];
+            transaction.kind == Kind::Ok && is_altered(transaction)
+        })
+    }
+
     /// The kinds of wrong reply that were found, whether or not they affect the verdict. A reply is wrong if it doesn't
     /// match its request, or has a value that no client wrote.
     fn wrong_replies(&self) -> impl Iterator<Item = Anomaly> {
@@ -289,38 +329,18 @@ impl WorkloadResults for TransactionResults {
         history: &History,
         _journal: &mut dyn BufRead,
     ) -> io::Result<Explanation> {
-        let (analysis, objects) = (&self.analysis, self.objects);
-        let transactions = &analysis.transactions;
-        let has_altered = analysis.anomalies.contains_key(&Anomaly::AlteredReply);
-        // A reply is altered if its keys or writes differ from its request. The checker trusts replies, so an anomaly
-        // that involves an altered reply may not be real.
-        let is_artefact = |evidence: &Evidence| {
-            let mut involved =
-                transactions.involved(evidence).into_iter().map(|index| &transactions.all[index]);
-            involved.any(|transaction| transaction.kind == Kind::Ok && is_altered(transaction))
-        };
-        let mut cases: Vec<(Anomaly, &Evidence)> = vec![];
-        for anomaly in self.ranked().into_iter().filter(|_| self.verdict() != Verdict::Valid) {
-            let is_explainable = |evidence: &&Evidence| match evidence {
-                Evidence::Certain => false,
-                Evidence::Altered(_) => true,
-                Evidence::Cycle(links) if transactions.depends_on_duplicates(links) => false,
-                _ => !(has_altered && is_artefact(evidence)),
-            };
-            let evidence = analysis.anomalies[&anomaly].iter().filter(is_explainable);
-            cases.extend(evidence.map(|evidence| (anomaly, evidence)));
-        }
+        let transactions = &self.analysis.transactions;
         let noun = |&(anomaly, evidence): &(Anomaly, &Evidence)| {
-            transactions.noun(anomaly, evidence, objects)
+            transactions.noun(anomaly, evidence, self.objects)
         };
-        let cases = one_of_each_first(cases, noun);
-        let notation = &Notation::default();
+        let cases = one_of_each_first(self.cases_to_explain(), noun);
+
         let mut explainer = Explainer {
             nodes,
             history,
-            notation,
+            notation: &Notation::default(),
             transactions,
-            objects,
+            objects: self.objects,
             models: &self.models,
             max_transactions: MAX_TRANSACTIONS,
             decisive: BTreeSet::new(),

@@ -164,27 +164,40 @@ impl LogAnomaly<'_> {
                 vec![("listed", listed.map_or(Edn::Nil, Edn::Int)), ("committed", committed)]
             }
             LogFault::Jump { step, from, to, delta, operations } => {
-                let skipped = log.between(from.1, to.1).iter().map(|(_, messages)| messages[0]);
-                let mut fields = vec![];
-                // Jepsen omits `values` for a skip between two polls.
-                if *step != Succession::BetweenPolls || *delta <= 1 {
-                    fields.push(("values", Edn::Vector(vec![Edn::from(from.1), Edn::from(to.1)])));
-                }
-                fields.push(("delta", Edn::Int(*delta)));
-                if *delta > 1 {
-                    fields.push(("skipped", Edn::list(skipped)));
-                }
-                fields.push(match step {
-                    Succession::WithinPoll => ("op", operation(operations[1])),
-                    Succession::BetweenPolls | Succession::BetweenSends => {
-                        ("ops", Edn::Vector(operations.map(operation).into()))
-                    }
-                });
-                fields
+                jump_fields(*step, [from.1, to.1], *delta, *operations, log)
             }
         };
         Edn::map([("key", Edn::from(key))]).with(fields)
     }
+}
+
+/// The fields of a [`LogFault::Jump`] between two `messages`, in `results.edn`.
+fn jump_fields(
+    step: Succession,
+    messages: [&LogMessage; 2],
+    delta: i64,
+    operations: [&LogOperation; 2],
+    log: &KnownLog,
+) -> Vec<(&'static str, Edn)> {
+    let [from, to] = messages;
+    let is_skip = delta > 1;
+    let mut fields = vec![];
+    // Jepsen omits `values` for a skip between two polls.
+    if !(is_skip && step == Succession::BetweenPolls) {
+        fields.push(("values", Edn::Vector(vec![Edn::from(from), Edn::from(to)])));
+    }
+    fields.push(("delta", Edn::Int(delta)));
+    if is_skip {
+        let skipped = log.between(from, to).iter().map(|(_, at_offset)| at_offset[0]);
+        fields.push(("skipped", Edn::list(skipped)));
+    }
+
+    if step == Succession::WithinPoll {
+        fields.push(("op", operation(operations[1])));
+    } else {
+        fields.push(("ops", Edn::Vector(operations.map(operation).into())));
+    }
+    fields
 }
 
 /// Polls with more messages than this are abbreviated in `results.edn`. A final poll returns every message of the run.

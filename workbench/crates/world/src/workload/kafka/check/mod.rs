@@ -82,23 +82,14 @@ pub struct KafkaResults {
 pub fn check(history: &History, nodes: &NodeNames, strict: bool) -> KafkaResults {
     let history = LogHistory::read(history);
     let logs = KnownLog::all(&history);
-    let mut incomplete: BTreeMap<String, BTreeMap<String, Vec<LogMessage>>> = BTreeMap::new();
-    for LogAnomaly { key, fault } in rules::incomplete(&history, &logs, &ShownLogs::new(&history)) {
-        if let LogFault::Incomplete { message, node, .. } = fault {
-            let of_node = incomplete.entry(nodes[node].to_owned()).or_default();
-            of_node.entry(history.keys[key].clone()).or_default().push(message.clone());
-        }
-    }
+    let incomplete = incomplete_by_node(&history, &logs, nodes);
+    let acknowledged = keys_of_acknowledged_sends(&history);
+
     let mut by_name: BTreeMap<&'static str, Vec<LogAnomaly>> = BTreeMap::new();
     for anomaly in rules::find(&history, &logs) {
         by_name.entry(anomaly.name()).or_default().push(anomaly);
     }
-    let ended_ok = history.operations.iter().filter(|operation| operation.ending() == Kind::Ok);
-    let acknowledged = ended_ok.filter_map(|operation| match operation.action {
-        LogAction::Send { key, .. } => Some(key),
-        _ => None,
-    });
-    let acknowledged: Vec<usize> = acknowledged.collect();
+
     KafkaResults {
         verdict: Verdict::from_bool(by_name.is_empty()),
         incomplete,
@@ -113,6 +104,35 @@ pub fn check(history: &History, nodes: &NodeNames, strict: bool) -> KafkaResults
             .map(|(name, anomalies)| (name, worst(name, anomalies, &history, &logs)))
             .collect(),
     }
+}
+
+/// For each node and key, the acknowledged messages that only other nodes returned.
+fn incomplete_by_node<'a>(
+    history: &'a LogHistory<'a>,
+    logs: &[KnownLog<'a>],
+    nodes: &NodeNames,
+) -> BTreeMap<String, BTreeMap<String, Vec<LogMessage>>> {
+    let mut by_node: BTreeMap<String, BTreeMap<String, Vec<LogMessage>>> = BTreeMap::new();
+    for LogAnomaly { key, fault } in rules::incomplete(history, logs, &ShownLogs::new(history)) {
+        if let LogFault::Incomplete { message, node, .. } = fault {
+            let by_key = by_node.entry(nodes[node].to_owned()).or_default();
+            by_key.entry(history.keys[key].clone()).or_default().push(message.clone());
+        }
+    }
+    by_node
+}
+
+/// The key of each acknowledged message.
+fn keys_of_acknowledged_sends(history: &LogHistory) -> Vec<usize> {
+    let mut keys = vec![];
+    for operation in &history.operations {
+        if let LogAction::Send { key, .. } = operation.action
+            && operation.ending() == Kind::Ok
+        {
+            keys.push(key);
+        }
+    }
+    keys
 }
 
 /// Formats the total count and the worst examples of one type of anomaly.
