@@ -201,6 +201,25 @@ fn a_search_for_cycles_that_is_cut_short_leaves_lists_undecided_and_registers_va
     }
 }
 
+#[test]
+fn with_max_staleness_a_read_must_return_its_own_transactions_write() {
+    let verdict = |mut options: Json, last: Json| {
+        let (mut run, _) = check(TxnRwRegister, json!([[["w", 1, 1]], [["w", 1, 2]], last]));
+        options["consistency-models"] = json!(["read-committed"]);
+        run.options = serde_json::from_value(options).unwrap();
+        run.check(TxnRwRegister).workload.verdict()
+    };
+    let strict = || json!({"max-staleness": 0});
+    assert_eq!(verdict(strict(), json!([["w", 1, 3], ["r", 1, 2]])), Invalid);
+    assert_eq!(verdict(strict(), json!([["w", 1, 3], ["r", 1, 3]])), Valid);
+    assert_eq!(
+        verdict(strict(), json!([["r", 1, 1], ["r", 1, 2]])),
+        Valid,
+        "a non-repeatable read"
+    );
+    assert_eq!(verdict(json!({}), json!([["w", 1, 3], ["r", 1, 2]])), Valid, "as in Maelstrom");
+}
+
 /// n1 reads its own write a hundred times, and never returns a value from n0.
 #[test]
 fn nodes_that_never_showed_a_write_are_named() {

@@ -136,27 +136,23 @@ fn never_shown(
     pairs
 }
 
-/// Finds reads that returned null after their own transaction wrote the key. Such a read is always wrong: another
-/// transaction may have overwritten the value in between, but no client writes null.
-fn own_writes_missed(
-    transactions: &Transactions,
-    objects: Objects,
-) -> impl Iterator<Item = Evidence> {
+/// Finds reads that follow their own transaction's write to the key, but don't return that write. Weak models let
+/// another transaction's write come between the two. A server that executes each transaction in order never does.
+fn own_writes_missed(transactions: &Transactions, objects: Objects) -> Vec<Evidence> {
     let known = &transactions.known;
-    let nulls =
-        transactions.reads().filter(|(_, key, shown)| known.is_initial(known.version(*key, shown)));
-    nulls.filter_map(move |(read, key, _)| {
-        let mut before = transactions.all[read.transaction].steps()[..read.step].iter().rev();
-        let written = before.find_map(|step| match step.access {
-            Access::Write(value) if step.key == key && !known.is_initial(value) => Some(value),
-            _ => None,
-        })?;
-        Some(Evidence::Unexpected {
-            read,
-            expected: vec![written],
-            is_end: objects == Objects::Lists,
-        })
-    })
+    let mut missed = vec![];
+    for (read, key, shown) in transactions.reads() {
+        let earlier_steps = &transactions.all[read.transaction].steps()[..read.step];
+        let steps_on_key = earlier_steps.iter().filter(|step| step.key == key);
+        let Some(written) = steps_on_key.filter_map(MicroOperation::written).next_back() else {
+            continue;
+        };
+        if !known.is_initial(written) && known.version(key, shown) != written {
+            let is_end = objects == Objects::Lists;
+            missed.push(Evidence::Unexpected { read, expected: vec![written], is_end });
+        }
+    }
+    missed
 }
 
 /// Whether the keys or writes in a reply differ from its request.
