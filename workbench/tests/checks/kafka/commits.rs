@@ -36,6 +36,27 @@ fn either_the_last_or_the_highest_commit_may_be_listed() {
 }
 
 #[test]
+fn a_commit_that_another_client_has_superseded_may_not_be_listed() {
+    let superseded = || {
+        let mut logs = committed();
+        logs.poll(0, json!({"1": [[3, 4]]}));
+        logs
+    };
+    assert_eq!(errors(superseded(), json!({"1": 1})), "1 forgotten-commit");
+    assert_eq!(errors(superseded(), json!({"1": 3})), "");
+}
+
+#[test]
+fn either_of_two_concurrent_commits_may_be_listed() {
+    let mut logs = Logs::default();
+    (0..2).for_each(|offset| logs.send(0, "1", offset + 1, offset as i64));
+    let [lower, higher] = [0, 1].map(|process| logs.invoke(process, "poll", json!([["poll"]])));
+    logs.complete(lower, Ok(json!([["poll", {"1": [[0, 1]]}]])));
+    logs.complete(higher, Ok(json!([["poll", {"1": [[0, 1], [1, 2]]}]])));
+    assert_eq!(errors(logs, json!({"1": 0})), "");
+}
+
+#[test]
 fn an_unacknowledged_commit_may_take_effect() {
     let mut logs = committed();
     let poll = logs.invoke(1, "poll", json!([["poll"]]));
@@ -75,7 +96,7 @@ fn the_reason_says_who_forgot_which_commit() {
         format!("{}\n  {}\n{grid}", reason.heading, reason.lines.join("\n  "))
     });
     insta::assert_snapshot!(words.collect::<Vec<_>>().join("\n"), @r"
-    n1 forgot the committed offset of key 1
+    n1 missed the latest commit of key 1
       n0 acknowledged the commit of offset 3 at 0.014 s
       n1 listed offset 0 as committed at 0.016 s
       a client that resumes from there processes messages a second time

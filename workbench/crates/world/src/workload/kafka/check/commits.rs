@@ -79,13 +79,12 @@ impl<'a> CommitsAtRequest<'a, '_> {
             && commit.poll.completion.index < self.request.invocation.index
     }
 
-    /// The lowest offset among the commits that could be the latest: each client's last, and those in progress.
+    /// The lowest offset among the commits that could be the latest. A commit that ended before an acknowledged one
+    /// began can't be the latest.
     fn lowest_allowed(&self) -> Option<i64> {
-        let mut last_by_client: BTreeMap<Process, i64> = BTreeMap::new();
-        for commit in self.done() {
-            last_by_client.insert(commit.poll.process, commit.offset);
-        }
-        last_by_client.into_values().chain(self.in_progress().map(|commit| commit.offset)).min()
+        let last_start = self.done().map(|commit| commit.poll.invocation.index).max()?;
+        let recent = self.done().filter(|commit| commit.poll.completion.index > last_start);
+        recent.chain(self.in_progress()).map(|commit| commit.offset).min()
     }
 }
 

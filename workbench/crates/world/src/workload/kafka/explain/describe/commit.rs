@@ -42,7 +42,10 @@ impl Reason for BrokenCommit {
         let BrokenCommit { node, at, .. } = self;
         let key = cut(&self.key, ID);
         let is_forgotten = self.anomaly == "forgotten-commit";
+        // Another node may simply not have received the commit yet.
+        let has_acknowledged = self.committed.as_ref().is_some_and(|(_, by, _)| by == node);
         let heading = match is_forgotten {
+            true if !has_acknowledged => format!("{node} missed the latest commit of key {key}"),
             true => format!("{node} forgot the committed offset of key {key}"),
             false => format!("{node} listed an offset of key {key} that was never committed"),
         };
