@@ -255,6 +255,17 @@ impl<C: Candidate, P: Progress> Assessor<'_, C, P> {
         self.candidate.test_command(&["--scenario", &path, "--seed", &seed])
     }
 
+    /// A line with the command that reduces a missed checkpoint to the few events that matter.
+    pub fn shrinking_advice(&self, missed: &MissedCheckpoint) -> String {
+        let Some(command) = self.make_command_for(&missed.checkpoint) else { return String::new() };
+        if !missed.outcome.is_shrinkable() {
+            return String::new();
+        }
+        let command =
+            command.with_goal(Goal::Shrink).with(Variable::Seed, &missed.outcome.seed.to_string());
+        format!("To see the events that cause it: {command}\n")
+    }
+
     /// The command that explains a failure, if it happened in a single run.
     pub fn explain_command(&self, failure: &Failure) -> Option<String> {
         match failure {
@@ -286,6 +297,9 @@ impl<C: Candidate, P: Progress> Assessor<'_, C, P> {
         }
         if let Some(command) = self.explain_command(failure) {
             text += &format!("To see why: {command}\n");
+        }
+        if let Failure::Checkpoint(missed) = failure {
+            text += &self.shrinking_advice(missed);
         }
         if let Failure::Seed(_) = failure
             && let Some(broken) = self.find_broken_rule().await?

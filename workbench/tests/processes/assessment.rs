@@ -133,6 +133,7 @@ fn the_commands_agree_on_a_stage_that_fails_only_a_checkpoint() {
         assert_says(output, "Checkpoint 1 of 1 (a cut) is not reached.");
         assert_says(output, "A value crosses a cut.");
         assert_says(output, command);
+        assert_says(output, &command.replace("simulate", "shrink"));
     }
     assert_eq!(answers.test.code, Some(1));
     assert_says(&answers.progress, "small my-stage misses a checkpoint: a cut");

@@ -83,8 +83,9 @@ impl<O: Observer> Round<'_, O> {
             self.rerun_failing(&assessor.flags_of(&missed.checkpoint), missed.outcome.seed).await?;
         let description = wrap("", "", &missed.checkpoint.description);
         let reproduce = assessor.reproduce_miss(&missed);
+        let shrink = assessor.shrinking_advice(&missed);
         let text = format!(
-            "{}{description}\n{}\nTo reproduce it: {reproduce}\n",
+            "{}{description}\n{}\nTo reproduce it: {reproduce}\n{shrink}",
             build.warnings, run.text
         );
         let explained =
