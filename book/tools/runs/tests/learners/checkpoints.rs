@@ -13,8 +13,9 @@ use workbench::options::Options;
 use world::plan::scenario::ScenarioFile;
 
 use super::design::twisted;
-use super::detectors::gives_up_on_peers;
+use super::detectors::{gives_up_on_peers, grows_its_timeout};
 use super::raft::Twist::{self, *};
+use super::transactions::retries_every_few_seconds;
 use super::{
     Is, Solution, commit, consensus, electives, races, raft, shards, solutions, store, sweep,
 };
@@ -33,12 +34,14 @@ fn run(program: &Program, checkpoint: &Checkpoint, seeds: u64) -> Result<(), Str
 fn partial_servers(challenge: &str) -> Option<Vec<Program>> {
     let raft = twisted::<raft::Server, Twist>;
     Some(Vec::from(match challenge {
-        "heartbeat" => return Some(vec![]),
+        "kafka-5b" | "kafka-5c" | "txn-6b" | "txn-6c" | "causal-broadcast" => return Some(vec![]),
+        "heartbeat" => return Some(vec![grows_its_timeout(challenge)]),
         "heartbeat-gossip" => {
             return Some(vec![
                 mutations::named("heartbeat-equal-counter"),
                 mutations::named("heartbeat-own-counter"),
                 gives_up_on_peers(challenge),
+                grows_its_timeout(challenge),
             ]);
         }
         "raft-election" => {
@@ -106,6 +109,9 @@ fn a_server_with_the_rules_so_far_reaches_its_checkpoint_but_not_the_next() {
         let start = match *challenge {
             "heartbeat" => gives_up_on_peers(challenge),
             "heartbeat-gossip" => named("heartbeat"),
+            "kafka-5b" | "kafka-5c" => named("kafka-5a"),
+            "txn-6b" | "txn-6c" => retries_every_few_seconds(),
+            "causal-broadcast" => named("broadcast-3c"),
             "paxos" => named("quorum"),
             "backup-views" => named("backup-sync"),
             "raft-log" => named("raft-replication"),
@@ -176,6 +182,10 @@ fn each_chapter_lists_its_checkpoints() {
             let item = format!("\n{number}. **{}.**", checkpoint.name);
             assert!(chapter.to_lowercase().contains(&item), "{challenge} is missing {item}");
             assert!(checkpoint.description.ends_with('.'), "{checkpoint:?}");
+            assert!(
+                checkpoint.description.contains(" Likely causes of a miss: "),
+                "{checkpoint:?}"
+            );
         }
     }
 }

@@ -55,6 +55,15 @@ pub fn gives_up_on_peers(challenge: &str) -> Program {
     })
 }
 
+/// A run of a sweep has too few faults to expose this server.
+pub fn grows_its_timeout(challenge: &str) -> Program {
+    twisted::<Detector, Twist>(if challenge == "heartbeat" {
+        &[Direct, TimeoutGrows]
+    } else {
+        &[TimeoutGrows]
+    })
+}
+
 #[derive(Clone, Copy, PartialEq)]
 enum Twist {
     /// The interval and the timeout, in milliseconds.
@@ -76,6 +85,8 @@ enum Twist {
     OnlyToNext,
     /// Stops sending to a peer that has been silent for a minute.
     GivesUp,
+    /// Adds a quarter of a second to the timeout whenever a suspect turns out to be running.
+    TimeoutGrows,
 }
 
 struct Detector {
@@ -92,6 +103,8 @@ struct State {
     versions: BTreeMap<String, (u64, u64)>,
     /// The nodes that each peer suspects.
     opinions: BTreeMap<String, BTreeSet<String>>,
+    /// What has been added to the timeout.
+    growth: Duration,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -210,13 +223,17 @@ impl Detector {
         if self.twists.has(NeverForgives) && self.silent_peers().contains(name) {
             return;
         }
+        if self.twists.has(TimeoutGrows) && self.silent_peers().contains(name) {
+            self.state.lock().growth += Duration::from_millis(250);
+        }
         let (mut state, time) = (self.state.lock(), Instant::now() - age);
         let seen = state.last_seen.entry(name.to_owned()).or_insert(time);
         *seen = time.max(*seen);
     }
 
     fn silent_peers(&self) -> BTreeSet<String> {
-        let (state, timeout) = (self.state.lock(), Duration::from_millis(self.timing().1));
+        let state = self.state.lock();
+        let timeout = Duration::from_millis(self.timing().1) + state.growth;
         let is_silent = |peer: &&String| match state.last_seen.get(*peer) {
             Some(seen) => seen.elapsed() > timeout,
             None => self.started.elapsed() > timeout && !self.twists.has(TrustsUnseen),

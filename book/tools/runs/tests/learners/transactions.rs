@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use common::{Handler, Mutex, Node, Result};
+use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 use workbench::sweep::judge_seed;
 
@@ -41,6 +42,10 @@ pub fn add(table: &mut Table) {
     table.wrong("breaks no ties between nodes", node(&[RETRIES, NoTieBreak]));
     table.wrong("clears the queue after the ack", node(&[Batches, ClearsAfterAck]));
     table.wrong("the greater value wins", node(&[RETRIES, GreaterWins]));
+    table.wrong(
+        "prefers the stored value to its own write",
+        node(&[RETRIES, Buffers, PrefersStored]),
+    );
 
     table.challenge("txn-6c");
     table.right("retries each transaction", node(&[RETRIES]));
@@ -51,6 +56,11 @@ pub fn add(table: &mut Table) {
     table.wrong("shows each write at once, and waits between steps", node(&[RETRIES, Slow]));
     table.wrong("applies a copy write by write, and waits between", node(&[RETRIES, CopiesSlowly]));
     table.wrong("sends the first write to each key", node(&[RETRIES, SendsTheFirst]));
+}
+
+/// Few runs of a sweep read a key just after the deadline that follows a heal.
+pub fn retries_every_few_seconds() -> Program {
+    twisted::<Registers, Twist>(&[Batches, RareBatches])
 }
 
 #[test]
@@ -72,11 +82,13 @@ enum Twist {
     WriteByWrite,
     SendsTheFirst,
     ClearsAfterAck,
+    RareBatches,
     // How a transaction is executed.
     Slow,
     Locks,
     Buffers,
     IgnoresTheBuffer,
+    PrefersStored,
     Zero,
     ReadsNull,
     OnlyReads,
@@ -189,7 +201,12 @@ impl Registers {
                 }
             } else {
                 let own = writes.iter().rfind(|write| write.key == *key && !has(IgnoresTheBuffer));
-                let last = own.or(self.state.lock().registers.get(key)).copied();
+                let stored = self.state.lock().registers.get(key).copied();
+                let last = if has(PrefersStored) {
+                    stored.or(own.copied())
+                } else {
+                    own.copied().or(stored)
+                };
                 *value = last.and_then(|write| write.value).or(has(Zero).then_some(0));
                 value.take_if(|_| has(ReadsNull));
             }
@@ -249,7 +266,8 @@ impl Registers {
         let queued = || self.state.lock().outbox.len();
         loop {
             if !is_one_by_one || sent == queued() {
-                pause(if is_one_by_one { 50 } else { 500 }).await;
+                let interval = if self.twists.has(RareBatches) { 1500 } else { 500 };
+                pause(if is_one_by_one { 50 } else { interval }).await;
             }
             let end = if is_one_by_one { queued().min(sent + 1) } else { queued() };
             let copy = Request::Copy { writes: self.state.lock().outbox[sent..end].concat() };
