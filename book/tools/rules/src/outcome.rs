@@ -1,4 +1,4 @@
-//! The three ways in which a rule's test can end, and the assertions that end it early.
+//! The ways in which a rule's test can end, and the assertions that end it early.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
@@ -10,8 +10,17 @@ pub enum Outcome {
     Passed,
     /// The server broke the rule. The text lists the steps, and says what went wrong.
     Broken(String),
+    /// The server has a bug, but not the one that the test looks for: it panicked, or claims conflict unexpectedly. The
+    /// text lists the steps, and says what went wrong.
+    OtherBug(String),
     /// The test didn't reach its situation, so it says nothing about the rule. The text gives the reason.
     NotTested(String),
+}
+
+impl Outcome {
+    pub(crate) fn has_failed(&self) -> bool {
+        matches!(self, Outcome::Broken(_) | Outcome::OtherBug(_))
+    }
 }
 
 /// Runs steps until they end, or until [`require`] or [`assume`] stops them.
@@ -22,16 +31,21 @@ pub fn outcome_of(steps: impl FnOnce()) -> Outcome {
     }
 }
 
+/// Ends the test with this outcome.
+pub fn stop(outcome: Outcome) -> ! {
+    resume_unwind(Box::new(outcome))
+}
+
 /// Asserts what the rule demands. If that doesn't hold, the rule is broken.
 pub fn require(holds: bool, otherwise: &str) {
     if !holds {
-        resume_unwind(Box::new(Outcome::Broken(otherwise.to_owned())));
+        stop(Outcome::Broken(otherwise.to_owned()));
     }
 }
 
 /// Asserts what the test needs to reach its situation. If that doesn't hold, the rule is not tested.
 pub fn assume(holds: bool, otherwise: &str) {
     if !holds {
-        resume_unwind(Box::new(Outcome::NotTested(otherwise.to_owned())));
+        stop(Outcome::NotTested(otherwise.to_owned()));
     }
 }

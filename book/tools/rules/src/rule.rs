@@ -17,14 +17,16 @@ pub struct Rule {
     pub name: &'static str,
     /// Where the book states the rule.
     pub(crate) source: &'static str,
+    /// The rule, in a sentence.
+    pub(crate) says: &'static str,
     pub(crate) file: &'static str,
     pub(crate) steps: fn(&mut Cluster),
 }
 
-/// Lists a chapter's tests, each with the rule that it checks.
+/// Lists a chapter's tests, each with the rule that it checks: where the book states it, and what it says.
 macro_rules! rules {
-    ($($test:ident: $source:literal,)*) => {
-        &[$(Rule { name: stringify!($test), source: $source, file: file!(), steps: $test }),*]
+    ($($test:ident: $source:literal => $says:literal,)*) => {
+        &[$(Rule { name: stringify!($test), source: $source, says: $says, file: file!(), steps: $test }),*]
     };
 }
 pub(crate) use rules;
@@ -34,7 +36,7 @@ impl Rule {
     pub fn test(&self, subject: &Subject) -> Outcome {
         let mut outcome = self.test_with_seed(subject, 1);
         for seed in 2..=SEEDS {
-            if matches!(outcome, Outcome::Broken(_)) {
+            if outcome.has_failed() {
                 break;
             }
             match self.test_with_seed(subject, seed) {
@@ -51,6 +53,7 @@ impl Rule {
             let mut cluster = Cluster::new(subject.clone(), seed);
             match outcome_of(|| (self.steps)(&mut cluster)) {
                 Outcome::Broken(why) => Outcome::Broken(format!("{}\n{why}", cluster.story())),
+                Outcome::OtherBug(why) => Outcome::OtherBug(format!("{}\n{why}", cluster.story())),
                 outcome => outcome,
             }
         };

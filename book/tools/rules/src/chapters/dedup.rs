@@ -5,8 +5,10 @@ use crate::outcome::{assume, require};
 use crate::rule::{Rule, rules};
 
 pub const RULES: &[Rule] = rules![
-    a_lost_transaction_is_retried: "raft-dedup, rule 4",
-    a_node_without_a_leader_backs_off_and_retries: "raft-dedup, rule 4",
+    a_lost_transaction_is_retried: "raft-dedup, rule 4"
+        => "A node retries a transaction that fails, with the same ID.",
+    a_node_without_a_leader_backs_off_and_retries: "raft-dedup, rule 4"
+        => "A node backs off after every failed attempt, and not only after a timeout.",
 ];
 
 fn a_lost_transaction_is_retried(cluster: &mut Cluster) {

@@ -2,16 +2,21 @@
 
 use common::Message;
 
-use crate::cluster::Cluster;
-use crate::outcome::require;
+use crate::cluster::{Cluster, Topic};
+use crate::outcome::{assume, require};
 use crate::rule::{Rule, rules};
 
 pub const RULES: &[Rule] = rules![
-    a_follower_with_a_leader_rejects_pre_votes: "raft-leadership, rule 2",
-    an_outdated_log_gets_no_pre_vote: "raft-leadership, rule 2",
-    each_attempt_counts_pre_votes_from_zero: "raft-leadership, rule 4",
-    a_leader_that_steps_down_elects_no_rival_in_its_term: "raft-leadership, rule 7",
-    a_restarted_leader_elects_no_rival_in_its_term: "raft-election, rule 2",
+    a_follower_with_a_leader_rejects_pre_votes: "raft-leadership, rule 2"
+        => "A node that has recently heard from its leader grants no pre-vote.",
+    an_outdated_log_gets_no_pre_vote: "raft-leadership, rule 2"
+        => "A node grants a pre-vote only if the sender's log is at least as up to date as its own.",
+    each_attempt_counts_pre_votes_from_zero: "raft-leadership, rule 4"
+        => "A pre-candidate counts its pre-votes from zero in each attempt.",
+    a_leader_that_steps_down_elects_no_rival_in_its_term: "raft-leadership, rule 7"
+        => "A leader that steps down keeps its term and its vote.",
+    a_restarted_leader_elects_no_rival_in_its_term: "raft-election, rule 2"
+        => "A candidate saves its new term and its own vote before it asks for votes.",
 ];
 
 fn a_follower_with_a_leader_rejects_pre_votes(cluster: &mut Cluster) {
@@ -42,17 +47,29 @@ fn each_attempt_counts_pre_votes_from_zero(cluster: &mut Cluster) {
 /// If n0 clears its vote when it steps down, n0 and n2 claim the same term.
 fn a_leader_that_steps_down_elects_no_rival_in_its_term(cluster: &mut Cluster) {
     let vote_request = start_with_a_rival(cluster);
-    cluster.isolate("n0");
-    cluster.deliver(&vote_request);
-    cluster.exchange("n2", &["n0"]);
+    ask_the_former_leader(cluster, &vote_request);
+
+    // Only a node that has stepped down can be elected again.
+    assume(cluster.can_win("n0", &["n1"]), "n0 doesn't step down when it is cut off.");
+    let has_same_term = cluster.without_disks(restart_the_leader).has_failed();
+    assume(has_same_term, "n2 doesn't become a candidate in n0's term.");
 }
 
 /// Pre-vote hides an unsaved vote, unless the rival has already passed its pre-vote.
 fn a_restarted_leader_elects_no_rival_in_its_term(cluster: &mut Cluster) {
+    cluster.test_durability(restart_the_leader);
+}
+
+fn restart_the_leader(cluster: &mut Cluster) {
     let vote_request = start_with_a_rival(cluster);
     cluster.restart("n0");
+    ask_the_former_leader(cluster, &vote_request);
+}
+
+fn ask_the_former_leader(cluster: &mut Cluster, vote_request: &[Message]) {
     cluster.isolate("n0");
-    cluster.deliver(&vote_request);
+    cluster.require_agreement_on(Topic::Leaders);
+    cluster.deliver(vote_request);
     cluster.exchange("n2", &["n0"]);
 }
 

@@ -5,7 +5,8 @@ use crate::outcome::{assume, require};
 use crate::rule::{Rule, rules};
 
 pub const RULES: &[Rule] = rules![
-    a_new_leader_commits_inherited_entries_without_a_client: "raft-membership, rule 6",
+    a_new_leader_commits_inherited_entries_without_a_client: "raft-membership, rule 6"
+        => "A new leader appends a no-op entry, which commits the entries that it has inherited.",
 ];
 
 /// The inherited entry is a transaction here, but a configuration would be stuck in the same way.

@@ -8,11 +8,17 @@ use crate::outcome::{assume, require};
 use crate::rule::{Rule, rules};
 
 pub const RULES: &[Rule] = rules![
-    a_promise_holds_even_after_a_restart: "paxos, the acceptor",
-    accepting_a_ballot_also_promises_it: "paxos, the acceptor",
+    a_promise_holds_even_after_a_restart: "paxos, the acceptor"
+        => "An acceptor saves its promise before it replies, and rejects every lower ballot from then on.",
+    accepting_a_ballot_also_promises_it: "paxos, the acceptor"
+        => "An acceptor that accepts a proposal also raises `promised` to its ballot.",
 ];
 
 fn a_promise_holds_even_after_a_restart(cluster: &mut Cluster) {
+    cluster.test_durability(restart_after_a_promise);
+}
+
+fn restart_after_a_promise(cluster: &mut Cluster) {
     let (first, old_accept) = interrupt_a_cas(cluster);
     let second = cluster.request("n1", json!({"type": "cas", "key": 0, "from": 0, "to": 2}));
     cluster.round_trip("n1", "n2");

@@ -7,7 +7,8 @@ use crate::outcome::require;
 use crate::rule::{Rule, rules};
 
 pub const RULES: &[Rule] = rules![
-    a_new_leader_serves_reads_before_any_client_writes: "raft-reads, rules 1 and 5",
+    a_new_leader_serves_reads_before_any_client_writes: "raft-reads, rules 1 and 5"
+        => "A new leader appends a no-op entry, and answers reads once that is committed.",
 ];
 
 /// n1 has the committed transaction, but after its restart it doesn't know that the transaction is committed.

@@ -7,6 +7,9 @@ use super::raft::Twist::{self, *};
 use super::registers::Twist::{LastReplyWins, Paxos, PromisesNotSaved, Retries};
 use super::{multi_paxos, raft, registers};
 
+const FIGURE_8: &str = "a_majority_does_not_commit_an_entry_from_an_earlier_term";
+const RESTARTED_VOTER: &str = "a_restarted_voter_elects_no_second_leader";
+
 /// Correct designs, each with the last challenge that it meets.
 const DESIGNS: [(&str, &[Twist]); 17] = [
     ("raft-dedup", &[]),
@@ -64,14 +67,15 @@ fn a_bug_breaks_the_rule_that_forbids_it() {
     for (subject, name) in [
         (registers(&[Paxos, PromisesNotSaved]), "a_promise_holds_even_after_a_restart"),
         (raft(&[NoHeartbeats]), "a_leader_keeps_sending_heartbeats"),
-        (raft(&[VoteNotSaved]), "a_restarted_voter_elects_no_second_leader"),
-        (raft(&[PreVote, VoteNotSaved]), "a_restarted_voter_elects_no_second_leader"),
+        (raft(&[VoteNotSaved]), RESTARTED_VOTER),
+        (raft(&[PreVote, VoteNotSaved]), RESTARTED_VOTER),
+        (raft(&[Lease, VoteNotSaved]), RESTARTED_VOTER),
         (raft(&[StaleLogMayLead]), "a_candidate_without_a_committed_transaction_loses"),
         (raft(&[LongerLogWins]), "a_later_term_beats_a_higher_index"),
         (raft(&[TruncatesAtEveryAppend]), "a_follower_keeps_what_it_has_acknowledged"),
         (raft(&[RejectionsAcknowledge]), "a_rejection_does_not_count"),
         (raft(&[HeartbeatAlwaysMatches]), "a_follower_does_not_apply_a_conflicting_entry"),
-        (raft(&[Figure8]), "a_majority_does_not_commit_an_entry_from_an_earlier_term"),
+        (raft(&[Figure8]), FIGURE_8),
         (raft(&[PreVote, VoteNotSaved]), "a_restarted_leader_elects_no_rival_in_its_term"),
         (raft(&[PreVote, PollIgnoresLeader]), "a_follower_with_a_leader_rejects_pre_votes"),
         (
@@ -106,8 +110,30 @@ fn another_paxos_and_a_raft_with_leases_pass() {
         ("raft-reads", raft(&[Timers(50, 150), EmptyEntryPerTerm, Lease])),
     ] {
         for rule in rules_of(challenge) {
-            assert_eq!(rule.test(&subject), Outcome::Passed, "{rule}");
+            match rule.test(&subject) {
+                // This Raft doesn't limit its batches, so an old entry never travels without the no-op.
+                Outcome::NotTested(_) if rule.name == FIGURE_8 => {}
+                outcome => assert_eq!(outcome, Outcome::Passed, "{rule}"),
+            }
         }
+    }
+}
+
+#[test]
+fn a_test_that_cannot_reach_its_situation_does_not_pass() {
+    let rules = rules_of("raft-log");
+    let rule = rules.iter().find(|rule| rule.name == FIGURE_8).expect(FIGURE_8);
+    let outcome = rule.test(&raft(&[EmptyEntryPerTerm, Figure8]));
+    assert!(matches!(outcome, Outcome::NotTested(_)), "{outcome:?}");
+}
+
+#[test]
+fn a_conflict_is_blamed_only_on_the_rule_whose_test_expects_it() {
+    let rules = rules_of("raft-log");
+    let subject = raft(&[VoteNotSaved]);
+    for rule in rules.iter().filter(|rule| rule.name != RESTARTED_VOTER) {
+        let outcome = rule.test(&subject);
+        assert!(!matches!(outcome, Outcome::Broken(_)), "{rule}: {outcome:?}");
     }
 }
 
@@ -120,7 +146,9 @@ fn no_correct_design_breaks_a_rule_with_any_timeout() {
             let twists = [&[timers], design].concat();
             for rule in rules_of(challenge) {
                 match rule.test(&raft(&twists)) {
-                    Outcome::Broken(story) => blamed += &format!("{twists:?}: {rule}\n{story}\n"),
+                    Outcome::Broken(story) | Outcome::OtherBug(story) => {
+                        blamed += &format!("{twists:?}: {rule}\n{story}\n")
+                    }
                     Outcome::NotTested(why) => eprintln!("{twists:?}: not tested: {rule}. {why}"),
                     _ => {}
                 }
