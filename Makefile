@@ -81,6 +81,7 @@ soak:
 	$(CARGO) test --package verdict-tests --package workbench-make --tests -- --ignored
 	$(CARGO) test --package book-runs --tests -- --ignored --nocapture --test-threads 1
 	$(CARGO) run --package book-runs --example omitted_rules
+	$(CARGO) run --package book-runs --example unsafe_omissions
 	$(CARGO) test --manifest-path book/library/Cargo.toml
 	python3 workbench/scripts/follow_book.py
 	@$(MAKE) --no-print-directory sweep MODULE=$$($(make_program) --last-stage) WORKLOAD= SCENARIO= SEED= DRAW=no \

@@ -1,6 +1,6 @@
-//! Generates a module for each mutation in mutations.toml and omitted_rules.toml, for each retry policy and batch
-//! interval that the book compares, and for membership change in plain Raft. Each module is the stage's own source
-//! with the change applied, so an edit to a stage either carries over or fails the build.
+//! Generates a module for each mutation in mutations.toml and omitted_rules.toml, for each stage of Raft with its unsafe
+//! omissions, for each retry policy and batch interval that the book compares, and for membership change in plain Raft.
+//! Each module is the stage's own source with the change applied, so an edit to a stage either carries over or is noticed.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -80,6 +80,17 @@ const BACKUP_BUGS: &str = "book/tools/runs/tests/learners/backup/bugs.toml";
 
 const OMITTED_RULES: &str = "book/tools/runs/omitted_rules.toml";
 
+const UNSAFE_OMISSIONS: &str = "book/tools/runs/unsafe_omissions.toml";
+
+/// A way to omit one rule from any stage of Raft.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct UnsafeOmission {
+    /// The rule's test.
+    breaks: String,
+    edits: BTreeMap<String, String>,
+}
+
 /// Mutations that omit a rule, by the result of their sweep.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -100,6 +111,7 @@ fn main() -> ExitCode {
     let generators = [
         generate_mutations,
         generate_omitted_rules,
+        generate_unsafe_omissions,
         generate_policies,
         generate_intervals,
         generate_epidemics,
@@ -147,6 +159,37 @@ fn generate_omitted_rules() -> Result<(), String> {
         );
     }
     write("omitted_rules.rs", &format!("{modules}\nstatic ALL: &[Omission] = &[\n{list}];\n"))
+}
+
+/// Copies each stage of Raft, with a switch for every omission that fits it.
+fn generate_unsafe_omissions() -> Result<(), String> {
+    let omissions: BTreeMap<String, UnsafeOmission> = toml::from_str(&read(UNSAFE_OMISSIONS)?)
+        .map_err(|error| format!("{UNSAFE_OMISSIONS}: {error}"))?;
+    let course = read("book/course.toml")?;
+    let challenges = course.lines().filter_map(|line| line.split(' ').next());
+
+    let mut modules = String::new();
+    let mut list = String::new();
+    for stage in challenges.filter(|challenge| challenge.starts_with("raft-")) {
+        let module = crate_name(stage);
+        let mut source = edited(&format!("book/stages/{stage}/src/lib.rs"), &[])?;
+        for (name, UnsafeOmission { breaks, edits }) in &omissions {
+            let original = source.clone();
+            for (find, replace) in edits {
+                let switch = format!("crate::is_omitted({name:?})");
+                source = source.replace(find, &replace.replace("OMITTED", &switch));
+            }
+            let is_applied = source != original;
+            // Writing to a String cannot fail.
+            let _ = writeln!(
+                list,
+                "Case {{ stage: {stage:?}, omission: {name:?}, breaks: {breaks:?}, is_applied: {is_applied}, \
+                 subject: Subject::of::<{module}::Server> }},"
+            );
+        }
+        modules += &format!("#[allow(unused, clippy::all)]\nmod {module} {{\n{source}}}\n");
+    }
+    write("unsafe_omissions.rs", &format!("{modules}\nstatic ALL: &[Case] = &[\n{list}];\n"))
 }
 
 fn generate_policies() -> Result<(), String> {
