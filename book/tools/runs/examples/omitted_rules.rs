@@ -35,9 +35,7 @@ include!(concat!(env!("OUT_DIR"), "/omitted_rules.rs"));
 impl Omission {
     fn first_broken_rule(&self) -> Option<&'static str> {
         let (subject, mut rules) = ((self.subject)(), rules_of(self.stage).into_iter());
-        let failing = rules
-            .find(|rule| matches!(rule.test(&subject), Outcome::Broken(_) | Outcome::OtherBug(_)));
-        failing.map(|rule| rule.name)
+        rules.find(|rule| matches!(rule.test(&subject), Outcome::Broken(_))).map(|rule| rule.name)
     }
 
     /// Why the server fails its challenge, if it does.
