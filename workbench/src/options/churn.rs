@@ -35,7 +35,11 @@ impl Options {
 
     /// Whether the faults may be so frequent that a correct server answers nothing before the liveness check.
     pub(crate) fn may_prevent_all_service(&self) -> bool {
-        self.added().churn && (self.drawing != Drawing::Off || self.has_fault_flag())
+        let has_churn =
+            self.added().churn && (self.drawing != Drawing::Off || self.has_fault_flag());
+        // The checks find all other faults in the history.
+        let has_only_loss = self.loss > 0.0 && self.nemesis.is_empty();
+        has_churn || (has_only_loss && self.added().liveness.is_some())
     }
 
     /// Chooses the seed's settings. Flags that come after `--draw` on the command line keep their values.

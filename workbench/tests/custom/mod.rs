@@ -7,6 +7,7 @@ mod faults;
 mod generated_clients;
 mod lease;
 mod model;
+mod outages;
 mod probes;
 mod sessions;
 mod shares;

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use common::{Handler, Node, Result};
 use serde::{Deserialize, Serialize};
-use workbench::Stage;
 use workbench::custom::{Client, History, Outcome, Random, Violation, Workload};
+use workbench::{Finding, Stage};
 
 const TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -72,9 +72,13 @@ fn a_small_share_is_enough_but_a_tiny_one_is_not_whatever_the_load() {
         let flags = format!(
             "-w sharded --node-count 2 --time-limit 10 --rate {rate} --must-serve every-node"
         );
-        let small = stage.simulate::<Server<5>>(&flags, 1).printed();
-        assert!(small.contains("looks good") && !small.contains("Evidence"), "{small}");
-        let tiny = stage.simulate::<Server<20>>(&flags, 1).printed();
-        assert!(tiny.contains("n0 answered"), "{tiny}");
+        let small = stage.simulate::<Server<5>>(&flags, 1);
+        assert_eq!(small.results.findings(), [], "{small}");
+
+        // Only a sweep can tell a tiny share from chance, so the summary of one run doesn't mention it.
+        let tiny = stage.simulate::<Server<20>>(&flags, 1);
+        assert_eq!(tiny.results.findings(), [Finding::RARELY_SERVED], "{tiny}");
+        assert!(tiny.results.workload.failure().unwrap().contains("n0 answered"), "{tiny}");
+        assert!(!tiny.printed().contains("Evidence"), "{tiny}");
     }
 }

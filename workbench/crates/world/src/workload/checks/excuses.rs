@@ -14,6 +14,7 @@ use crate::error_code::ErrorCode;
 use crate::record::absences::{Absence, absences};
 use crate::record::classification::{Purpose, is_success, is_unavailability, operations_for};
 use crate::record::history::{Event, Failure, History};
+use crate::record::serving::first_probe;
 use crate::time::Time;
 use crate::workload::Input;
 
@@ -29,17 +30,19 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
 /// The kinds of operation that never succeeded, but whose failures are all excused. In a custom workload, an operation
 /// may need one particular node, which random faults can keep down for a whole run, or it may lose every conflict.
 ///
-/// Empty for Maelstrom's workloads, which keep Maelstrom's rule, and if running nodes were asked, but nothing succeeded.
+/// Empty for Maelstrom's workloads, which keep Maelstrom's rule. Also empty if running nodes were asked, but nothing
+/// succeeded, unless the run had faults and the serving check decides.
 pub fn excused_kinds(input: &Input) -> Vec<&'static str> {
     let RunWorkload::Custom(_) = input.workload() else { return vec![] };
     let mut never_ok = stats::check(input.history, |_| true).never_ok;
     let all = || operations_for(input.history, Purpose::WORKLOAD);
     let has_success = all().any(|(.., completed)| completed.is_some_and(is_success));
     let had_chance = Unreachable::find(input.history, input.nodes, true).count() < all().count();
-    if never_ok.is_empty() || (had_chance && !has_success) {
+    let has_faults = !absences(input.history).is_empty() || !partitions(input.history).is_empty();
+    let is_left_to_probes = has_faults && first_probe(input.history).is_some();
+    if never_ok.is_empty() || (had_chance && !has_success && !is_left_to_probes) {
         return vec![];
     }
-    let has_faults = !absences(input.history).is_empty() || !partitions(input.history).is_empty();
     let unexcused = unexcused_given(input, has_faults);
     never_ok.retain(|f| !unexcused.contains(f));
     never_ok

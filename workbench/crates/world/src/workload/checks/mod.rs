@@ -11,6 +11,7 @@ pub mod disk_overhead;
 pub mod downtime;
 pub mod excuses;
 pub mod failures;
+mod faults;
 mod frequencies;
 mod hot_key;
 mod late_replies;

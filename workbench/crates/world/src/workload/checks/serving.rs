@@ -8,7 +8,10 @@
 //! 4. A run was *served* if half of each kind was answered, each third of the main phase had an answer, and each node
 //!    that must serve had half of its share of the successes. Planned requests count even if a node held them up.
 //!    At least ten must have been sent. Unless the data can run out, each kind of final request needs a success too.
-//! 5. A run that breaks rule 2 is invalid. A sweep in which hardly any run was served is unknown.
+//! 5. A run that breaks rule 2 is invalid. But if faults may have kept the data from arriving, and the probes of a kind
+//!    were merely refused, the run is unknown.
+//! 6. A run that wasn't served has the finding `rarely-served`. With faults, this never changes its verdict. A sweep in
+//!    which hardly any run was served is unknown.
 //!
 //! This module judges rule 2, from the final requests and the event loop's probes. `answers` judges rules 3 and 4.
 
@@ -18,15 +21,16 @@ use std::io::{self, BufRead};
 
 use serde::Serialize;
 
+use super::faults::had_faults;
 use super::frequencies::{MAX_OUTCOME_CHARS, most_frequent, outcome_in_words};
-use super::run_workload::may_keep_refusing;
+use super::run_workload::{RunWorkload, may_keep_refusing};
 use super::{Check, Priority};
 use crate::checker::stats::WorkloadCounts;
 use crate::checker::{Finding, Target, targets};
 use crate::edn::Edn;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
-use crate::record::classification::{Purpose, operations_for};
+use crate::record::classification::{Purpose, is_refusal, is_success, operations_for};
 use crate::record::history::{Event, History};
 use crate::record::partitions::PartitionRecord;
 use crate::record::serving::{MustServe, ServingProbes, ServingRecord};
@@ -66,6 +70,33 @@ pub(super) fn abandoned_nodes(input: &Input, must_serve: MustServe) -> Vec<usize
     if is_allowed { vec![] } else { abandoned }
 }
 
+/// The kinds of operation whose probes were refused, perhaps correctly. For example, faults have prevented most puts to
+/// a large map, so the probes' gets find nothing. Empty if the probes show that the nodes have stopped serving.
+pub(super) fn plausibly_refused(input: &Input) -> Vec<String> {
+    let history = input.history;
+    let Some(probes) = ServingRecord::find(history).and_then(|(_, record)| record.probes) else {
+        return vec![];
+    };
+    let is_custom = matches!(input.workload(), RunWorkload::Custom(_));
+    if !is_custom || !may_keep_refusing(history) || !had_faults(history) {
+        return vec![];
+    }
+
+    let mut last_outcomes: BTreeMap<&str, &Event> = BTreeMap::new();
+    let mut has_success = false;
+    for (operation, invoked, completed) in operations_for(history, &[Purpose::ServingProbe]) {
+        let Some(completed) = completed else { continue };
+        if probes.nodes.iter().any(|name| *name == input.nodes[operation.node]) {
+            last_outcomes.insert(invoked.f, completed);
+            has_success |= is_success(completed);
+        }
+    }
+
+    let is_refused =
+        |kind: &String| last_outcomes.get(kind.as_str()).is_some_and(|last| is_refusal(last));
+    if has_success && probes.missing.iter().all(is_refused) { probes.missing } else { vec![] }
+}
+
 #[derive(Debug)]
 pub struct Serving {
     summary: String,
@@ -80,13 +111,23 @@ impl Serving {
         let (has_probes, probes) = (probes.is_some(), probes.unwrap_or_default());
         let abandoned =
             abandoned_nodes(input, must_serve).into_iter().map(|node| &input.nodes[node]);
+        let refused = plausibly_refused(input);
         let failure = NotServing::new(input, from, abandoned.collect(), &[]).or_else(|| {
+            if !refused.is_empty() {
+                return None;
+            }
             let nodes = probes.nodes.iter().map(String::as_str).collect();
             NotServing::new(input, from, nodes, &probes.missing)
         });
         let summary = match &failure {
             Some(failure) => failure.summary(),
             None if missed_target(input).is_some() => EARLIER_FAILURE.to_owned(),
+            None if !refused.is_empty() => {
+                format!(
+                    "the cluster answered clients, but refused every {}",
+                    joined(refused.iter(), "or")
+                )
+            }
             None => success_in_words(must_serve, &probes),
         };
         (has_probes || failure.is_some()).then_some(Serving { summary, failure })

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use super::answers::MIN_SAMPLE;
 use super::downtime::Downtime;
 use super::excuses::excused_kinds;
-use super::serving::abandoned_nodes;
+use super::serving::{abandoned_nodes, plausibly_refused};
 use super::{Check, Priority};
 use crate::checker::unreachable::failed_operations;
 use crate::checker::{Finding, targets};
@@ -20,7 +20,7 @@ use crate::record::judgement::ObjectionKind;
 use crate::record::liveness::liveness_start;
 use crate::record::serving::{MustServe, ServingRecord, first_probe, has_judged_probes};
 use crate::record::steady_state::{DiskSizes, DiskWrites, Measurement};
-use crate::text::listed;
+use crate::text::{joined, listed};
 use crate::workload::Input;
 
 #[derive(Debug)]
@@ -38,6 +38,7 @@ impl Untested {
         let is_final_state_required = input.workload().requires_final_reads(input);
         let required = disks(history)
             .or_else(|| unasked_nodes(history))
+            .or_else(|| refused_kinds(input))
             .or_else(|| Downtime::check(history)?.why_undecided())
             .or_else(|| final_state(input).filter(|_| is_final_state_required));
         let is_required = required.is_some();
@@ -71,6 +72,17 @@ fn unasked_nodes(history: &History) -> Option<String> {
     let unasked = ServingRecord::find(history)?.1.probes?.unasked;
     let names = listed(unasked.iter());
     (!unasked.is_empty()).then(|| format!("{names}, where some kind of operation neither started nor succeeded. If that is intended, use --must-serve cluster"))
+}
+
+fn refused_kinds(input: &Input) -> Option<String> {
+    let refused = plausibly_refused(input);
+    if refused.is_empty() {
+        return None;
+    }
+    let kinds = joined(refused.iter(), "and");
+    Some(format!(
+        "{kinds}, whose probes were refused. Make a success more likely, for example with fewer keys"
+    ))
 }
 
 fn final_state(input: &Input) -> Option<String> {
