@@ -40,6 +40,18 @@ fn varied(challenge: &str, more: &str) -> Vec<&'static str> {
 }
 
 #[test]
+fn a_sweep_is_described_as_varied_only_if_its_seeds_differ() {
+    // With latency, and faults that may make requests fail, nothing is left to vary.
+    let fixed = "--latency 10 --nemesis pause --draw";
+    assert_eq!(varied("lin-kv", fixed), [""; 0]);
+    assert!(options("lin-kv", fixed).introduction().ends_with("pauses"));
+
+    let with_races = options("lin-kv", &format!("--races long-fault {fixed}"));
+    assert!(with_races.introduction().ends_with("pauses, with races"));
+    assert!(options("lin-kv", "--draw").introduction().ends_with(", varied by each seed"));
+}
+
+#[test]
 fn seeds_randomise_all_settings_except_those_after_the_flag() {
     let all = ["latency", "rate", "time-limit", "concurrency", "nemesis-interval"];
     assert_eq!(varied("broadcast-3c", "--draw"), all);

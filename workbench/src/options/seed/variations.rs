@@ -20,8 +20,9 @@ use world::network::Distribution::{self, Exponential, Spiky, Uniform};
 use world::plan::{Draw, Plan};
 use world::random;
 
+use super::faults::with_faults_of;
 use super::pick;
-use super::schedule::Variation;
+use super::schedule::{self, VARIATION_PERIOD, Variation};
 use crate::options::draw_flag::Flag;
 use crate::options::{Concurrency, MAX_WORKERS, Options};
 
@@ -57,6 +58,16 @@ pub(super) fn draw(options: &mut Options, variation: Variation, seed: u64) {
         Variation::Light => resize(options, length, few_operations(options)),
         Variation::Instant | Variation::Delayed => draw_short(options, variation, seed),
     }
+}
+
+/// Whether the flags leave the variations anything to change. They may rule out another load, length and latency.
+pub(super) fn have_effect(options: &Options) -> bool {
+    (0..VARIATION_PERIOD).any(|seed| {
+        let challenge = with_faults_of(options.clone(), seed);
+        let mut varied = challenge.clone();
+        draw(&mut varied, schedule::variation(options, seed), seed);
+        varied != challenge
+    })
 }
 
 fn draw_short(options: &mut Options, variation: Variation, seed: u64) {
