@@ -38,6 +38,21 @@ struct Sizes {
     largest: (u64, Time),
 }
 
+impl Sizes {
+    /// `total` is the number of bytes in the messages of all types.
+    fn in_words(&self, total: u64) -> String {
+        let Sizes { messages, bytes, first, largest: (largest, at) } = *self;
+        let share = 100 * bytes / total;
+        let mean = bytes / messages;
+        let messages = counted(messages, "message");
+        let mut words = format!("{share}% of the bytes, in {messages} of {mean} bytes on average");
+        if largest >= 2 * first {
+            words += &format!("; the first had {first} bytes, and one at {at} had {largest}");
+        }
+        words
+    }
+}
+
 /// Explains why the run missed `target`. `journal` must read the run's message log from the start.
 pub fn explain(
     target: &Target,
@@ -78,16 +93,8 @@ impl Reason for TooManyBytes {
         let at = types.first().map_or(Time::ZERO, |(_, sizes)| sizes.largest.1);
         let total = by_type.values().map(|sizes| sizes.bytes).sum::<u64>().max(1);
         let mut paragraph = Paragraph::new(heading, at);
-        for (name, Sizes { messages, bytes, first, largest }) in types.into_iter().take(MAX_TYPES) {
-            let (share, mean, (largest, at)) = (100 * bytes / total, bytes / messages, largest);
-            let (name, messages) = (cut(name, ID), counted(*messages, "message"));
-            let growth = match *largest >= 2 * first {
-                true => format!("; the first had {first} bytes, and one at {at} had {largest}"),
-                false => String::new(),
-            };
-            paragraph.line(format!(
-                "{name}: {share}% of the bytes, in {messages} of {mean} bytes on average{growth}"
-            ));
+        for (name, sizes) in types.into_iter().take(MAX_TYPES) {
+            paragraph.line(format!("{}: {}", cut(name, ID), sizes.in_words(total)));
         }
         let others = by_type.len().saturating_sub(MAX_TYPES);
         paragraph.lines.extend(not_shown(others, "more message type"));

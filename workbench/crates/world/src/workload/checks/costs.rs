@@ -74,15 +74,22 @@ pub fn explain(
     nodes: &NodeNames,
     journal: &mut dyn BufRead,
 ) -> io::Result<TooManyMessages> {
-    let (added, received) = (BTreeSet::new(), vec![BTreeSet::new(); nodes.count()]);
-    let (operation, costs) = (results.operation(), Costs::default());
-    let mut counter = CostCounter { operation, added, received, costs };
+    let mut counter = CostCounter {
+        operation: results.operation(),
+        added: BTreeSet::new(),
+        received: vec![BTreeSet::new(); nodes.count()],
+        costs: Costs::default(),
+    };
     read_messages(nodes, journal, &mut |message| counter.count(message))?;
-    let values = results.values().map_or(0, |values| values.set_full.elements.len());
-    let (per_operation, limit) = (target.measured.unwrap_or_default(), target.limit);
-    let (operations, costs) = (net.operations, counter.costs);
-    let has_probes = ProbeTraffic::find(history).is_some();
-    Ok(TooManyMessages { per_operation, limit, operations, values, has_probes, costs })
+
+    Ok(TooManyMessages {
+        per_operation: target.measured.unwrap_or_default(),
+        limit: target.limit,
+        operations: net.operations,
+        values: results.values().map_or(0, |values| values.set_full.elements.len()),
+        has_probes: ProbeTraffic::find(history).is_some(),
+        costs: counter.costs,
+    })
 }
 
 impl CostCounter {
@@ -92,35 +99,102 @@ impl CostCounter {
         if message.duplicate {
             return;
         }
-        let mut carried = match message.src {
-            Endpoint::Client(_) => {
-                let value = self.operation.and_then(|operation| operation.value_in(message.body));
-                self.added.extend(value);
-                value.into_iter().collect()
-            }
-            _ => values_in(message.body),
-        };
-        carried.retain(|value| self.added.contains(value));
-        let is_new = match message.dest {
-            Endpoint::Node(node) if message.delivered().is_some() => {
-                carried.iter().filter(|value| self.received[node].insert(**value)).count() > 0
-            }
-            _ => false,
-        };
+        let carried = self.carried_values(&message);
+        let is_new = self.deliver(&message, &carried);
         if !message.is_between_servers() {
             return;
         }
+
         let costs = &mut self.costs;
-        let category = match (message.delivered(), carried.is_empty()) {
-            (None, _) => &mut costs.undelivered,
-            (_, true) => &mut costs.without_value,
-            _ if matches!(message.dest, Endpoint::Service(_)) => &mut costs.to_services,
-            _ if is_new => &mut costs.new,
-            _ => &mut costs.known,
-        };
-        *category += 1;
+        if message.delivered().is_none() {
+            costs.undelivered += 1;
+        } else if carried.is_empty() {
+            costs.without_value += 1;
+        } else if matches!(message.dest, Endpoint::Service(_)) {
+            costs.to_services += 1;
+        } else if is_new {
+            costs.new += 1;
+        } else {
+            costs.known += 1;
+        }
         costs.first.get_or_insert(message.sent);
         *costs.by_type.entry(message.type_name()).or_default() += 1;
+    }
+
+    /// The clients' values in `message`. If a client sent it, its value counts as added from now on.
+    fn carried_values(&mut self, message: &MessageRef) -> Vec<usize> {
+        if let Endpoint::Client(_) = message.src {
+            let value = self.operation.and_then(|operation| operation.value_in(message.body));
+            self.added.extend(value);
+            return value.into_iter().collect();
+        }
+        values_in(message.body).into_iter().filter(|value| self.added.contains(value)).collect()
+    }
+
+    /// If `message` has reached a node, notes that the node has the `values`. Returns whether any was new to it.
+    fn deliver(&mut self, message: &MessageRef, values: &[usize]) -> bool {
+        let (Endpoint::Node(node), Some(_)) = (message.dest, message.delivered()) else {
+            return false;
+        };
+        let known = self.received[node].len();
+        self.received[node].extend(values);
+        self.received[node].len() > known
+    }
+}
+
+impl TooManyMessages {
+    /// What the explanation divides the messages by: the values, or without values, the operations.
+    fn unit(&self) -> (usize, &'static str) {
+        if self.values > 0 { (self.values, "value") } else { (self.operations, "operation") }
+    }
+
+    fn per_unit(&self, messages: u64) -> String {
+        let (units, _) = self.unit();
+        let share = format!("{:.1}", messages as f64 / units.max(1) as f64);
+        if share == "0.0" {
+            "under 0.1".to_owned()
+        } else {
+            share.trim_end_matches(".0").to_owned()
+        }
+    }
+
+    fn total(&self) -> u64 {
+        self.costs.by_type.values().sum()
+    }
+
+    /// For example, `80 messages for 10 values, or 8 per value: 4 gossip and 4 gossip_ok`.
+    fn by_type_in_words(&self) -> String {
+        let mut types: Vec<(&String, &u64)> = self.costs.by_type.iter().collect();
+        types.sort_compact_by_key(|(_, count)| Reverse(**count));
+        let types = types
+            .into_iter()
+            .take(MAX_TYPES)
+            .map(|(name, count)| format!("{} {}", self.per_unit(*count), cut(name, ID)));
+
+        let (units, unit) = self.unit();
+        format!(
+            "{} for {}, or {} per {unit}: {}",
+            counted(self.total(), "message"),
+            counted(units, unit),
+            self.per_unit(self.total()),
+            joined(types, "and")
+        )
+    }
+
+    /// For example, `of these 8, 4 bring a node a new value and 4 carry no value`.
+    fn by_category_in_words(&self) -> String {
+        let categories = [
+            (self.costs.new, "bring a node a new value"),
+            (self.costs.known, "repeat known values"),
+            (self.costs.to_services, "go to a service"),
+            (self.costs.without_value, "carry no value"),
+            (self.costs.undelivered, "do not arrive"),
+        ];
+        let categories = categories
+            .into_iter()
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, words)| format!("{} {words}", self.per_unit(count)));
+        format!("of these {}, {}", self.per_unit(self.total()), joined(categories, "and"))
     }
 }
 
@@ -134,43 +208,23 @@ impl Reason for TooManyMessages {
     }
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
-        let TooManyMessages { per_operation, limit, operations, values, has_probes, costs } = self;
-        let Costs { new, known, to_services, without_value, undelivered, by_type, .. } = costs;
-        let took = rounded(*per_operation, *limit);
+        let limit = self.limit;
+        let took = rounded(self.per_operation, limit);
         let heading =
             format!("Why servers exchanged {took} messages per operation (the target is {limit})");
-        let mut paragraph = Paragraph::new(heading, costs.first.unwrap_or(Time::ZERO));
-        if *has_probes {
+        let mut paragraph = Paragraph::new(heading, self.costs.first.unwrap_or(Time::ZERO));
+        if self.has_probes {
             paragraph.line(
                 "unlike the target, these counts include the probes after the faults".to_owned(),
             );
         }
-        let (of, what) = if *values > 0 { (*values, "value") } else { (*operations, "operation") };
-        let each = |count: u64| match format!("{:.1}", count as f64 / of.max(1) as f64) {
-            each if each == "0.0" => "under 0.1".to_owned(),
-            each => each.trim_end_matches(".0").to_owned(),
-        };
-        let all: u64 = by_type.values().sum();
-        let mut types: Vec<(&String, &u64)> = by_type.iter().collect();
-        types.sort_compact_by_key(|(_, count)| Reverse(**count));
-        let types = types.into_iter().take(MAX_TYPES);
-        let types = types.map(|(kind, count)| format!("{} {}", each(*count), cut(kind, ID)));
-        let types = joined(types, "and");
-        let (messages, whats) = (counted(all, "message"), counted(of, what));
-        paragraph.line(format!("{messages} for {whats}, or {} per {what}: {types}", each(all)));
-        let others = by_type.len().saturating_sub(MAX_TYPES);
+
+        paragraph.line(self.by_type_in_words());
+        let others = self.costs.by_type.len().saturating_sub(MAX_TYPES);
         paragraph.lines.extend(not_shown(others, "more message type"));
-        if *values > 0 {
-            let uses = [
-                (new, "bring a node a new value"),
-                (known, "repeat known values"),
-                (to_services, "go to a service"),
-                (without_value, "carry no value"),
-                (undelivered, "do not arrive"),
-            ];
-            let uses = uses.into_iter().filter(|(count, _)| **count > 0);
-            let uses = uses.map(|(count, words)| format!("{} {words}", each(*count)));
-            paragraph.line(format!("of these {}, {}", each(all), joined(uses, "and")));
+
+        if self.values > 0 {
+            paragraph.line(self.by_category_in_words());
             paragraph.value = Some(0);
         }
         paragraph

@@ -79,12 +79,11 @@ impl Check for DiskOverhead {
 
     fn problem(&self) -> Option<(Finding, String)> {
         let DiskOverhead { node, size, data, .. } = self;
-        (self.overhead > self.limit).then(|| {
-            (
-                Finding::DISK_OVERHEAD,
-                format!("The disk of {node} holds {size} bytes for {data} bytes of data"),
-            )
-        })
+        if self.overhead <= self.limit {
+            return None;
+        }
+        let line = format!("The disk of {node} holds {size} bytes for {data} bytes of data");
+        Some((Finding::DISK_OVERHEAD, line))
     }
 
     fn row(&self) -> (&'static str, String) {

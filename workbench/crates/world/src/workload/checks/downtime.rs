@@ -15,11 +15,12 @@ use super::run_workload::may_keep_refusing;
 use super::{Check, Priority};
 use crate::checker::Finding;
 use crate::edn::Edn;
+use crate::endpoint::Endpoint;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::classification::is_success;
 use crate::record::history::{History, Kind};
-use crate::record::message::read_messages;
+use crate::record::message::{MessageRef, read_messages};
 use crate::record::partitions::PartitionRecord;
 use crate::record::steady_state::{DowntimeWindow, Measurement, MinorityLinks};
 use crate::text::{ID, counted, joined, listed};
@@ -43,11 +44,16 @@ impl Downtime {
     pub fn check(history: &History) -> Option<Downtime> {
         let (start, window) = DowntimeWindow::find(history)?;
         let accepts_refusals = may_keep_refusing(history);
-        let responses = history.events().iter().filter(|event| event.kind == Kind::Ok);
-        let successes = responses.filter(|event| accepts_refusals || is_success(event));
-        let times =
-            successes.map(|event| event.time).filter(|time| (start..window.until).contains(time));
-        let times: Vec<Time> = [start].into_iter().chain(times).chain([window.until]).collect();
+
+        let mut times = vec![start];
+        for event in history.events() {
+            let counts = event.kind == Kind::Ok && (accepts_refusals || is_success(event));
+            if counts && (start..window.until).contains(&event.time) {
+                times.push(event.time);
+            }
+        }
+        times.push(window.until);
+
         // If several gaps are equally long, `max_by_key` returns the last one. Reverse them to get the first.
         let longest = times.windows(2).rev().max_by_key(|gap| gap[1].since(gap[0]))?;
         Some(Downtime { from: longest[0], until: longest[1], window })
@@ -58,12 +64,13 @@ impl Downtime {
     pub(super) fn why_undecided(&self) -> Option<String> {
         let measured = self.window.until.since(self.window.failed) / 2;
         let is_open = self.until == self.window.until && self.until.since(self.from) > measured / 2;
-        is_open.then(|| {
-            format!(
-                "--max-downtime, because the last {} ms had no success: raise --liveness",
-                self.millis()
-            )
-        })
+        if !is_open {
+            return None;
+        }
+        let millis = self.millis();
+        Some(format!(
+            "--max-downtime, because the last {millis} ms had no success: raise --liveness"
+        ))
     }
 
     fn millis(&self) -> u64 {
@@ -87,10 +94,12 @@ impl Check for Downtime {
     }
 
     fn problem(&self) -> Option<(Finding, String)> {
-        let (millis, circumstances) = (self.millis(), self.circumstances());
-        (millis > self.window.max_millis).then(|| {
-            (Finding::DOWNTIME, format!("No operation succeeded for {millis} ms {circumstances}"))
-        })
+        let millis = self.millis();
+        if millis <= self.window.max_millis {
+            return None;
+        }
+        let circumstances = self.circumstances();
+        Some((Finding::DOWNTIME, format!("No operation succeeded for {millis} ms {circumstances}")))
     }
 
     fn row(&self) -> (&'static str, String) {
@@ -112,30 +121,8 @@ impl Check for Downtime {
         history: &History,
         journal: &mut dyn BufRead,
     ) -> io::Result<Explanation> {
-        let (mut outcomes, mut requests) = (BTreeMap::new(), vec![]);
-        for (operation, invoked, completed) in history.pairs() {
-            if (self.from..self.until).contains(&invoked.time) {
-                let outcome = outcome_in_words(completed, "ok, but only after the gap");
-                *outcomes.entry(outcome).or_default() += 1;
-                requests.push((nodes[operation.node].to_owned(), invoked.time));
-            }
-        }
-        let (mut from_minority, mut within_majority) = (BTreeMap::new(), BTreeMap::new());
-        read_messages(nodes, journal, &mut |message| {
-            let is_in =
-                |side: &[String], end| side.iter().any(|name| *name == *nodes.of_endpoint(end));
-            let is_near = |at: Time| at + LEAD_TIME >= self.from && at < self.until;
-            let DowntimeWindow { majority, minority, .. } = &self.window;
-            if message.delivered().is_some_and(is_near) && is_in(majority, message.dest) {
-                if is_in(minority, message.src) {
-                    *from_minority.entry(message.type_name()).or_default() += 1;
-                } else if is_in(majority, message.src) {
-                    *within_majority.entry(message.type_name()).or_default() += 1;
-                }
-            }
-        })?;
-        let downtime = self.clone();
-        let gap = LongGap { downtime, outcomes, from_minority, within_majority, requests };
+        let mut gap = LongGap::new(self.clone(), nodes, history);
+        read_messages(nodes, journal, &mut |message| gap.add_message(&message, nodes))?;
         Ok(Explanation::new([gap], []))
     }
 }
@@ -155,6 +142,62 @@ struct LongGap {
     requests: Vec<(String, Time)>,
 }
 
+impl LongGap {
+    /// Collects the requests that were sent in the gap.
+    fn new(downtime: Downtime, nodes: &NodeNames, history: &History) -> LongGap {
+        let mut outcomes = BTreeMap::new();
+        let mut requests = vec![];
+        for (operation, invoked, completed) in history.pairs() {
+            if (downtime.from..downtime.until).contains(&invoked.time) {
+                let outcome = outcome_in_words(completed, "ok, but only after the gap");
+                *outcomes.entry(outcome).or_default() += 1;
+                requests.push((nodes[operation.node].to_owned(), invoked.time));
+            }
+        }
+        LongGap {
+            downtime,
+            outcomes,
+            from_minority: BTreeMap::new(),
+            within_majority: BTreeMap::new(),
+            requests,
+        }
+    }
+
+    /// Counts `message`, if the majority received it in the gap or shortly before.
+    fn add_message(&mut self, message: &MessageRef, nodes: &NodeNames) {
+        let Downtime { window, from, until } = &self.downtime;
+        let is_near = message.delivered().is_some_and(|at| at + LEAD_TIME >= *from && at < *until);
+        if !is_near || !is_among(&window.majority, message.dest, nodes) {
+            return;
+        }
+        if is_among(&window.minority, message.src, nodes) {
+            *self.from_minority.entry(message.type_name()).or_default() += 1;
+        } else if is_among(&window.majority, message.src, nodes) {
+            *self.within_majority.entry(message.type_name()).or_default() += 1;
+        }
+    }
+}
+
+fn is_among(side: &[String], endpoint: Endpoint, nodes: &NodeNames) -> bool {
+    side.iter().any(|name| *name == *nodes.of_endpoint(endpoint))
+}
+
+fn fault_in_words(window: &DowntimeWindow) -> String {
+    let minority = joined(window.minority.iter(), "and");
+    let failed = window.failed;
+    if let Some(bridge) = &window.bridge {
+        format!("from {failed} on, {minority} could exchange messages only with {bridge}")
+    } else if let Some(rejoins) = window.rejoins {
+        format!("{minority} had no connection from {failed}, and rejoined at {rejoins}")
+    } else {
+        format!("from {failed} on, {minority} could send messages, but received none")
+    }
+}
+
+fn types_in_words(counts: &BTreeMap<String, u64>) -> String {
+    if counts.is_empty() { "nothing".to_owned() } else { most_frequent(counts, ID) }
+}
+
 impl Reason for LongGap {
     fn noun(&self) -> &'static str {
         "liveness violation"
@@ -168,35 +211,23 @@ impl Reason for LongGap {
         let Downtime { window, from, .. } = &self.downtime;
         let heading = format!("Why no operation succeeded for {} ms", self.downtime.millis());
         let mut paragraph = Paragraph::new(heading, *from);
-        let (minority, failed) = (joined(window.minority.iter(), "and"), window.failed);
-        paragraph.line(match (&window.bridge, window.rejoins) {
-            (Some(bridge), _) => {
-                format!("from {failed} on, {minority} could exchange messages only with {bridge}")
-            }
-            (_, Some(rejoins)) => {
-                format!("{minority} had no connection from {failed}, and rejoined at {rejoins}")
-            }
-            _ => format!("from {failed} on, {minority} could send messages, but received none"),
-        });
+        paragraph.line(fault_in_words(window));
         paragraph.line(format!(
             "the majority {} stayed connected, so it must keep working, but the downtime started at {from}",
             listed(window.majority.iter())
         ));
+
         if !self.outcomes.is_empty() {
-            let (requests, outcomes) = (counted(self.requests.len(), "request"), &self.outcomes);
-            paragraph.line(format!(
-                "{requests} in that time: {}",
-                most_frequent(outcomes, MAX_OUTCOME_CHARS)
-            ));
+            let requests = counted(self.requests.len(), "request");
+            let outcomes = most_frequent(&self.outcomes, MAX_OUTCOME_CHARS);
+            paragraph.line(format!("{requests} in that time: {outcomes}"));
         }
-        let types = |counts: &BTreeMap<String, u64>| match counts.is_empty() {
-            true => "nothing".to_owned(),
-            false => most_frequent(counts, ID),
-        };
-        paragraph
-            .line(format!("from {minority}, the majority received {}", types(&self.from_minority)));
-        paragraph
-            .line(format!("from each other, its nodes received {}", types(&self.within_majority)));
+
+        let minority = joined(window.minority.iter(), "and");
+        let from_minority = types_in_words(&self.from_minority);
+        let within_majority = types_in_words(&self.within_majority);
+        paragraph.line(format!("from {minority}, the majority received {from_minority}"));
+        paragraph.line(format!("from each other, its nodes received {within_majority}"));
         paragraph
     }
 

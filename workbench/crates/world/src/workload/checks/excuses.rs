@@ -24,7 +24,8 @@ const RECOVERY: Duration = Duration::from_secs(5);
 /// The names of the operations that had at least one unexcused failure.
 pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
     // If the servers never send each other messages, a fault at one node can't make another node fail.
-    unexcused_given(input, input.traffic.servers.sent > 0)
+    let depends_on_others = input.traffic.servers.sent > 0;
+    Excuses::new(input, depends_on_others).unexcused_kinds()
 }
 
 /// The kinds of operation that never succeeded, but whose failures are all excused. In a custom workload, an operation
@@ -34,58 +35,116 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
 /// succeeded, unless the run had faults and the serving check decides.
 pub fn excused_kinds(input: &Input) -> Vec<&'static str> {
     let RunWorkload::Custom(_) = input.workload() else { return vec![] };
-    let mut never_ok = stats::check(input.history, |_| true).never_ok;
-    let all = || operations_for(input.history, Purpose::WORKLOAD);
-    let has_success = all().any(|(.., completed)| completed.is_some_and(is_success));
-    let had_chance = Unreachable::find(input.history, input.nodes, true).count() < all().count();
-    let has_faults = !absences(input.history).is_empty() || !partitions(input.history).is_empty();
-    let is_left_to_probes = has_faults && first_probe(input.history).is_some();
-    if never_ok.is_empty() || (had_chance && !has_success && !is_left_to_probes) {
+    let history = input.history;
+    let mut never_ok = stats::check(history, |_| true).never_ok;
+    if never_ok.is_empty() {
         return vec![];
     }
-    let unexcused = unexcused_given(input, has_faults);
-    never_ok.retain(|f| !unexcused.contains(f));
+
+    let has_faults = !absences(history).is_empty() || !partitions(history).is_empty();
+    let is_left_to_probes = has_faults && first_probe(history).is_some();
+    if !is_left_to_probes && missed_every_chance(input) {
+        return vec![];
+    }
+
+    // A custom workload's client may need other nodes, even if the servers send no messages.
+    let unexcused = Excuses::new(input, has_faults).unexcused_kinds();
+    never_ok.retain(|kind| !unexcused.contains(kind));
     never_ok
 }
 
-fn unexcused_given(input: &Input, depends_on_others: bool) -> BTreeSet<&'static str> {
-    let (Input { nodes, history, .. }, workload) = (input, input.workload());
-    let (absences, partitions) = (absences(history), partitions(history));
-    let is_disturbed = |node: &str, from: Time, to: Time| {
-        let disturbs = |absence: &Absence| match absence.node() == node {
-            true => absence.stops_node(from, to),
-            false => depends_on_others && absence.disturbs_peers(from, to),
-        };
-        let is_partitioned = partitions.iter().any(|(start, end)| *start <= to && *end >= from);
-        absences.iter().any(disturbs) || (depends_on_others && is_partitioned)
-    };
-    let mut first_success = vec![usize::MAX; nodes.count()];
-    for (operation, _, completed) in history.pairs() {
-        if let Some(ok) = completed.filter(|event| is_success(event)) {
-            first_success[operation.node] = first_success[operation.node].min(ok.index);
+/// Whether no operation succeeded, although some reached a running node.
+fn missed_every_chance(input: &Input) -> bool {
+    let mut operations = 0;
+    for (_, _, completed) in operations_for(input.history, Purpose::WORKLOAD) {
+        if completed.is_some_and(is_success) {
+            return false;
         }
+        operations += 1;
     }
-    // A new cluster may reject requests for up to `RECOVERY`, while it elects a leader. Messages between the nodes are
-    // a sign of an election. But a short run can end before the first election timeout, with no messages sent. So we
-    // also accept an "unavailable" reply as a sign that there is no leader yet.
-    let may_have_no_leader = |failure: &Failure, from: Time| {
-        let is_waiting = failure.code() == Some(ErrorCode::TemporarilyUnavailable);
-        workload.may_elect_leader() && from < Time::ZERO && (depends_on_others || is_waiting)
-    };
-    let refusals = workload.refusals(history);
-    let failed =
-        operations_for(history, Purpose::WORKLOAD).filter_map(|(operation, invoked, completed)| {
-            let Event { index, time, failure, .. } = completed?;
-            let (failure, from) = (failure.as_ref()?, invoked.time - RECOVERY);
-            let has_served = first_success[operation.node] < invoked.index;
-            let has_reason = (!has_served && may_have_no_leader(failure, from))
-                || is_disturbed(&nodes[operation.node], from, *time);
-            let is_excused = refusals.contains(index) || (is_unavailability(failure) && has_reason);
-            (!is_excused).then_some(invoked.f)
-        });
-    failed.collect_compact()
+    Unreachable::find(input.history, input.nodes, true).count() < operations
 }
 
+/// What can excuse the failures of one run.
+struct Excuses<'a> {
+    input: &'a Input<'a>,
+    /// Whether a fault at one node can make a request to another node fail.
+    depends_on_others: bool,
+    absences: Vec<Absence>,
+    partitions: Vec<(Time, Time)>,
+    /// The refusals that a correct server could also have returned, as indices of events.
+    refusals: BTreeSet<usize>,
+    /// For each node, the index of the event that completes its first success, or `usize::MAX`.
+    first_success: Vec<usize>,
+}
+
+impl<'a> Excuses<'a> {
+    fn new(input: &'a Input<'a>, depends_on_others: bool) -> Excuses<'a> {
+        let history = input.history;
+        let mut first_success = vec![usize::MAX; input.nodes.count()];
+        for (operation, _, completed) in history.pairs() {
+            if let Some(success) = completed.filter(|event| is_success(event)) {
+                first_success[operation.node] = first_success[operation.node].min(success.index);
+            }
+        }
+
+        Excuses {
+            input,
+            depends_on_others,
+            absences: absences(history),
+            partitions: partitions(history),
+            refusals: input.workload().refusals(history),
+            first_success,
+        }
+    }
+
+    fn unexcused_kinds(&self) -> BTreeSet<&'static str> {
+        operations_for(self.input.history, Purpose::WORKLOAD)
+            .filter(|(operation, invoked, completed)| {
+                completed.is_some_and(|end| self.is_unexcused(operation.node, invoked, end))
+            })
+            .map(|(_, invoked, _)| invoked.f)
+            .collect_compact()
+    }
+
+    /// Whether the operation failed, and a correct server would have avoided that.
+    fn is_unexcused(&self, node: usize, invoked: &Event, completed: &Event) -> bool {
+        let Some(failure) = &completed.failure else { return false };
+        if self.refusals.contains(&completed.index) {
+            return false;
+        }
+        let has_reason = self.may_have_no_leader(node, invoked, failure)
+            || self.is_disturbed(node, invoked.time - RECOVERY, completed.time);
+        !(has_reason && is_unavailability(failure))
+    }
+
+    /// A new cluster may reject requests for up to `RECOVERY`, while it elects a leader.
+    fn may_have_no_leader(&self, node: usize, invoked: &Event, failure: &Failure) -> bool {
+        let has_served = self.first_success[node] < invoked.index;
+        let is_new = !has_served && invoked.time - RECOVERY < Time::ZERO;
+        // Messages between the nodes are a sign of an election. But a short run can end before the first election
+        // timeout, with no messages sent. So an "unavailable" reply is also a sign that there is no leader yet.
+        let has_sign =
+            self.depends_on_others || failure.code() == Some(ErrorCode::TemporarilyUnavailable);
+        self.input.workload().may_elect_leader() && is_new && has_sign
+    }
+
+    /// Whether a fault may have affected `node` at some time between `from` and `to`.
+    fn is_disturbed(&self, node: usize, from: Time, to: Time) -> bool {
+        let name = &self.input.nodes[node];
+        let has_absence = self.absences.iter().any(|absence| {
+            if absence.node() == name {
+                absence.stops_node(from, to)
+            } else {
+                self.depends_on_others && absence.disturbs_peers(from, to)
+            }
+        });
+        let is_partitioned = self.partitions.iter().any(|&(start, end)| start <= to && end >= from);
+        has_absence || (self.depends_on_others && is_partitioned)
+    }
+}
+
+/// When each partition started and ended.
 fn partitions(history: &History) -> Vec<(Time, Time)> {
     let mut partitions: Vec<(Time, Time)> = vec![];
     for event in history.events() {

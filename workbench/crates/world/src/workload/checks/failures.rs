@@ -12,7 +12,7 @@ use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::absences::absences;
 use crate::record::history::History;
-use crate::record::message::read_with_queue_times;
+use crate::record::message::{MessageRef, read_with_queue_times};
 use crate::record::outages::{Outage, outages};
 use crate::record::partitions::PartitionRecord;
 use crate::record::queues::describe_wait;
@@ -61,66 +61,112 @@ pub(super) fn explain(
     journal: &mut dyn BufRead,
 ) -> io::Result<Option<FailedRequest>> {
     let Some((first, others)) = failures.split_first() else { return Ok(None) };
-    let (node, invoked, failed) = (&nodes[first.node], first.invoked.time, first.at);
-
-    let (mut sent, mut undelivered) = (BTreeMap::new(), BTreeMap::new());
-    let mut exchanges = Exchanges::default();
-    let mut simultaneous = BTreeMap::new();
+    let mut traffic = NodeTraffic::default();
     read_with_queue_times(nodes, journal, &mut |message, queued| {
-        if message.src.is_client()
-            && message.dest == Endpoint::Node(first.node)
-            && message.sent == invoked
-        {
-            simultaneous.insert(message.id, queued.map(|at| describe_wait(node, at, message.fate)));
-        }
-        if !message.is_between_servers() || message.duplicate {
-            return;
-        }
-        if message.dest == Endpoint::Node(first.node) {
-            exchanges.add_reply(&message);
-        }
-        if message.src == Endpoint::Node(first.node) && (invoked..=failed).contains(&message.sent) {
-            *sent.entry(message.type_name()).or_default() += 1;
-            exchanges.add_request(&message);
-            if message.delivered().is_none() {
-                *undelivered.entry(message.type_name()).or_default() += 1;
-            }
-        }
+        traffic.add_client_request(&message, queued, first, nodes);
+        traffic.add_server_message(&message, first);
     })?;
-    // Simultaneous requests to one node have the same order in the history as in the journal.
-    let earlier = history.pairs().filter(|(operation, event, _)| {
-        operation.node == first.node && event.time == invoked && event.index < first.invoked.index
-    });
-    let waited = simultaneous.into_values().nth(earlier.count()).flatten();
 
-    // If `node` sent no messages, it wasn't waiting for a reply, so the outages of other nodes don't matter.
-    let mut absences = absences(history);
-    absences.retain(|absence| match absence.node() == node {
-        true => absence.stops_node(invoked, failed),
-        false => absence.disturbs_peers(failed, failed) && !sent.is_empty(),
-    });
-    // Describe them in their stored form, which doesn't mistake a destruction for the restart of a killed node.
-    let is_relevant = |outage: &Outage| {
-        absences
-            .iter()
-            .any(|absence| absence.node() == outage.node && absence.start() == outage.from)
-    };
-    let outages = outages(history).into_iter().filter(is_relevant).collect();
+    let node = &nodes[first.node];
     let request = format!("{} {}", first.invoked.f, first.invoked.value);
     Ok(Some(FailedRequest {
         node: node.to_owned(),
         request: cut(request.trim_end(), MAX_CHARS),
-        invoked,
-        failed,
+        invoked: first.invoked.time,
+        failed: first.at,
         failure: cut(first.failure.in_words(), MAX_CHARS),
-        waited,
-        sent,
-        undelivered,
-        repeated: exchanges.most_repeated(),
-        outages,
+        waited: traffic.wait_of(first, history),
+        outages: relevant_outages(first, node, !traffic.sent.is_empty(), history),
+        repeated: traffic.exchanges.most_repeated(),
+        sent: traffic.sent,
+        undelivered: traffic.undelivered,
         others: others.len(),
         is_final: first.invoked.is_final,
     }))
+}
+
+/// What the journal shows about the node of one failed operation.
+#[derive(Default)]
+struct NodeTraffic {
+    sent: BTreeMap<String, u64>,
+    undelivered: BTreeMap<String, u64>,
+    exchanges: Exchanges,
+    /// The requests that clients sent to the node at the same moment as the failed one, by ID. For each, how it waited
+    /// in the node's queue, if it did.
+    simultaneous: BTreeMap<u64, Option<String>>,
+}
+
+impl NodeTraffic {
+    fn add_client_request(
+        &mut self,
+        message: &MessageRef,
+        queued: Option<Time>,
+        failed: &FailedOperation,
+        nodes: &NodeNames,
+    ) {
+        if message.src.is_client()
+            && message.dest == Endpoint::Node(failed.node)
+            && message.sent == failed.invoked.time
+        {
+            let wait = queued.map(|at| describe_wait(&nodes[failed.node], at, message.fate));
+            self.simultaneous.insert(message.id, wait);
+        }
+    }
+
+    fn add_server_message(&mut self, message: &MessageRef, failed: &FailedOperation) {
+        if !message.is_between_servers() || message.duplicate {
+            return;
+        }
+        let node = Endpoint::Node(failed.node);
+        if message.dest == node {
+            self.exchanges.add_reply(message);
+        }
+        if message.src == node && (failed.invoked.time..=failed.at).contains(&message.sent) {
+            *self.sent.entry(message.type_name()).or_default() += 1;
+            self.exchanges.add_request(message);
+            if message.delivered().is_none() {
+                *self.undelivered.entry(message.type_name()).or_default() += 1;
+            }
+        }
+    }
+
+    /// How the failed request waited in its node's queue, if it did.
+    fn wait_of(&self, failed: &FailedOperation, history: &History) -> Option<String> {
+        // Simultaneous requests to one node have the same order in the history as in the journal.
+        let earlier = history.pairs().filter(|(operation, invoked, _)| {
+            operation.node == failed.node
+                && invoked.time == failed.invoked.time
+                && invoked.index < failed.invoked.index
+        });
+        self.simultaneous.values().nth(earlier.count())?.clone()
+    }
+}
+
+/// The outages that may have kept `node` from answering. If it has sent no messages, it wasn't waiting for a reply, so
+/// the outages of other nodes don't matter.
+fn relevant_outages(
+    failed: &FailedOperation,
+    node: &str,
+    has_sent: bool,
+    history: &History,
+) -> Vec<Outage> {
+    let mut absences = absences(history);
+    absences.retain(|absence| {
+        if absence.node() == node {
+            absence.stops_node(failed.invoked.time, failed.at)
+        } else {
+            has_sent && absence.disturbs_peers(failed.at, failed.at)
+        }
+    });
+
+    // Describe them in their stored form, which doesn't mistake a destruction for the restart of a killed node.
+    let mut outages = outages(history);
+    outages.retain(|outage| {
+        absences
+            .iter()
+            .any(|absence| absence.node() == outage.node && absence.start() == outage.from)
+    });
+    outages
 }
 
 impl Reason for FailedRequest {

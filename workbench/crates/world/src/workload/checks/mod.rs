@@ -16,10 +16,12 @@ mod frequencies;
 mod hot_key;
 mod late_replies;
 pub mod liveness;
+mod no_progress;
 mod one_node;
 pub mod overload;
 pub mod reconfiguration;
 pub mod run_workload;
+mod sent_requests;
 pub mod serving;
 pub mod silence;
 pub mod unanswered;
@@ -192,8 +194,8 @@ impl WorkloadResults for CombinedResults {
     }
 
     fn failure(&self) -> Option<String> {
-        let (check, workload) =
-            (self.check.problem().map(|(_, line)| line), self.workload.failure());
+        let check = self.check.problem().map(|(_, line)| line);
+        let workload = self.workload.failure();
         if self.is_problem_first() { check.or(workload) } else { workload.or(check) }
     }
 
@@ -218,6 +220,7 @@ impl WorkloadResults for CombinedResults {
         if self.check.problem().is_none() {
             return self.workload.explain(nodes, history, journal);
         }
+
         let mut copy = vec![];
         let workload = if self.check.reads_journal() {
             journal.read_to_end(&mut copy)?;
@@ -229,11 +232,15 @@ impl WorkloadResults for CombinedResults {
         if self.check.priority() == Priority::Warning {
             return Ok(if workload.is_empty() { check } else { workload });
         }
-        let (mut reasons, mut own) = (workload.reasons, check.reasons.into_iter());
-        let earlier = CombinedResults::failed_checks(&*self.workload).min(reasons.len());
-        let index = if self.is_problem_first() { 0 } else { earlier };
-        reasons.splice(index..index, own.next());
-        reasons.extend(own);
+
+        // The check's first reason joins the first reasons of the other failed checks. Its further reasons come last.
+        let mut reasons = workload.reasons;
+        let mut own_reasons = check.reasons.into_iter();
+        if let Some(first) = own_reasons.next() {
+            let earlier = CombinedResults::failed_checks(&*self.workload).min(reasons.len());
+            reasons.insert(if self.is_problem_first() { 0 } else { earlier }, first);
+        }
+        reasons.extend(own_reasons);
         Ok(Explanation { reasons, ..workload })
     }
 }

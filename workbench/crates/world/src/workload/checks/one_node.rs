@@ -45,35 +45,39 @@ pub(super) struct OneNode {
 impl OneNode {
     /// Evaluates the probes. Returns `None` unless the check targeted a single node.
     pub fn of(start: &LivenessStart, history: &History) -> Option<OneNode> {
-        let node = start.solo.clone()?;
-        let (mut outcomes, mut first_success, mut has_peer_succeeded) =
-            (BTreeMap::new(), None, false);
-        let mut is_serving: BTreeMap<&String, bool> = BTreeMap::new();
+        let mut results = OneNode {
+            node: start.solo.clone()?,
+            from: start.at,
+            limit_seconds: start.limit.as_secs_f64(),
+            outcomes: BTreeMap::new(),
+            serving: vec![],
+            first_success: None,
+            has_peer_succeeded: false,
+            has_fixed_members: MembershipHistory::of(history).is_none(),
+        };
+
+        // For each peer, whether it has completed every probe so far.
+        let mut peers: BTreeMap<&String, bool> = BTreeMap::new();
         let shows_progress = progress_test(history);
         for (operation, _, completed) in liveness_probes(history) {
             // In a single-node check, `majority` holds the names of all nodes.
             let name = start.majority.get(operation.node)?;
-            let ok = completed.filter(|event| shows_progress(event));
-            if *name != node {
-                *is_serving.entry(name).or_insert(true) &= ok.is_some();
-                has_peer_succeeded |= ok.is_some();
-            } else if let Some(ok) = ok.filter(|ok| ok.time.since(start.at) <= start.limit) {
-                first_success.get_or_insert(ok.time.since(start.at));
+            let success = completed.filter(|event| shows_progress(event));
+            let delay = success.map(|success| success.time.since(start.at));
+            if *name != results.node {
+                *peers.entry(name).or_insert(true) &= success.is_some();
+                results.has_peer_succeeded |= success.is_some();
+            } else if let Some(delay) = delay.filter(|delay| *delay <= start.limit) {
+                results.first_success.get_or_insert(delay);
             } else {
-                *outcomes.entry(outcome_in_words(completed, "ok, but too late")).or_default() += 1;
+                let outcome = outcome_in_words(completed, "ok, but too late");
+                *results.outcomes.entry(outcome).or_default() += 1;
             }
         }
-        is_serving.retain(|_, is_serving| *is_serving);
-        Some(OneNode {
-            node,
-            from: start.at,
-            limit_seconds: start.limit.as_secs_f64(),
-            outcomes,
-            serving: is_serving.into_keys().cloned().collect(),
-            first_success,
-            has_peer_succeeded,
-            has_fixed_members: MembershipHistory::of(history).is_none(),
-        })
+
+        peers.retain(|_, has_completed_all| *has_completed_all);
+        results.serving = peers.into_keys().cloned().collect();
+        Some(results)
     }
 
     pub fn is_live(&self) -> bool {

@@ -112,6 +112,17 @@ impl StandingQueue {
         self.queue.trend(self.capacity)
     }
 
+    /// Compares the queue with its length halfway through the recovery, if that was measured.
+    fn trend_in_words(&self) -> Option<String> {
+        let (time, length) = self.queue.midpoint?;
+        let conclusion = match self.trend() {
+            Trend::Draining => ", so it was draining. It may empty with a longer --recovery-time",
+            Trend::Unclear => ". A longer --recovery-time may show whether it drains",
+            Trend::Growing => ", so it was growing",
+        };
+        Some(format!("at {time}, it had held {}{conclusion}", counted(length, "message")))
+    }
+
     fn summary(&self) -> String {
         let (length, seconds) = (self.queue.length, self.at.since(self.healed).as_secs_f64());
         let trend = match self.trend() {
@@ -134,12 +145,13 @@ impl Reason for StandingQueue {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let StandingQueue { node, capacity, queue, healed, at, late_replies } = self;
-        let QueueState { length, last_empty, midpoint, .. } = *queue;
+        let QueueState { length, last_empty, .. } = *queue;
         let start = late_replies.as_ref().map_or(last_empty, LateReplies::start);
         let heading = match self.trend() {
             Trend::Growing => format!("Why {node} stays overloaded"),
             Trend::Draining | Trend::Unclear => format!("Why {node}'s queue did not drain in time"),
         };
+
         let mut paragraph = Paragraph::new(heading, start);
         paragraph.line(format!("the faults and the clients' requests ended at {healed}"));
         paragraph.line(format!(
@@ -147,19 +159,7 @@ impl Reason for StandingQueue {
              It was last empty at {last_empty}",
             length as f64 / f64::from(*capacity)
         ));
-        if let Some((time, earlier)) = midpoint {
-            let conclusion = match self.trend() {
-                Trend::Draining => {
-                    ", so it was draining. It may empty with a longer --recovery-time"
-                }
-                Trend::Unclear => ". A longer --recovery-time may show whether it drains",
-                Trend::Growing => ", so it was growing",
-            };
-            paragraph.line(format!(
-                "at {time}, it had held {}{conclusion}",
-                counted(earlier, "message")
-            ));
-        }
+        paragraph.lines.extend(self.trend_in_words());
         paragraph.lines.extend(late_replies.iter().flat_map(LateReplies::lines));
         paragraph
     }

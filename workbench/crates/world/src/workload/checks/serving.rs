@@ -13,7 +13,8 @@
 //! 6. A run that wasn't served has the finding `rarely-served`. With faults, this never changes its verdict. A sweep in
 //!    which hardly any run was served is unknown.
 //!
-//! This module judges rule 2, from the final requests and the event loop's probes. `answers` judges rules 3 and 4.
+//! This module judges rules 2 and 5, from the final requests and the event loop's probes. `sent_requests` applies rule 3, and
+//! `answers` rules 4 and 6.
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
@@ -50,24 +51,38 @@ const EARLIER_FAILURE: &str = "every node served clients, but without faults, --
 /// The nodes at which a client gave up in the final phase, although `must_serve` doesn't allow that. With `cluster`,
 /// one node may be the only one to complete its final requests, as a leader is. Two such nodes leave the others no excuse.
 pub(super) fn abandoned_nodes(input: &Input, must_serve: MustServe) -> Vec<usize> {
-    let mut last_finals: BTreeMap<usize, &Event> = BTreeMap::new();
-    for (operation, _, completed) in operations_for(input.history, &[Purpose::Final]) {
+    let last_outcomes = last_final_outcomes(input.history);
+
+    // If the data can run out, an error about it is a proper end of the final requests.
+    let refusals = LazyCell::new(|| input.workload().refusals(input.history));
+    let mut abandoned = vec![];
+    for (&node, last) in &last_outcomes {
+        let has_given_up = last.failure.is_some()
+            && !(may_keep_refusing(input.history) && refusals.contains(&last.index));
+        if has_given_up {
+            abandoned.push(node);
+        }
+    }
+
+    let is_allowed = match must_serve {
+        MustServe::EveryNode => false,
+        MustServe::Cluster => last_outcomes.len() - abandoned.len() == 1,
+        MustServe::None => true,
+    };
+    if is_allowed { vec![] } else { abandoned }
+}
+
+/// For each node, the final request that completed last.
+fn last_final_outcomes(history: &History) -> BTreeMap<usize, &Event> {
+    let mut outcomes: BTreeMap<usize, &Event> = BTreeMap::new();
+    for (operation, _, completed) in operations_for(history, &[Purpose::Final]) {
         let Some(completed) = completed else { continue };
-        let last = last_finals.entry(operation.node).or_insert(completed);
+        let last = outcomes.entry(operation.node).or_insert(completed);
         if last.index < completed.index {
             *last = completed;
         }
     }
-    let refusals = LazyCell::new(|| input.workload().refusals(input.history));
-    let is_answer = |end: &Event| may_keep_refusing(input.history) && refusals.contains(&end.index);
-    let failed = last_finals.iter().filter(|(_, last)| last.failure.is_some() && !is_answer(last));
-    let abandoned: Vec<usize> = failed.map(|(node, _)| *node).collect();
-    let is_allowed = match must_serve {
-        MustServe::EveryNode => false,
-        MustServe::Cluster => last_finals.len() - abandoned.len() == 1,
-        MustServe::None => true,
-    };
-    if is_allowed { vec![] } else { abandoned }
+    outcomes
 }
 
 /// The kinds of operation whose probes were refused, perhaps correctly. For example, faults have prevented most puts to
@@ -106,31 +121,32 @@ pub struct Serving {
 impl Serving {
     /// Evaluates the probes and the final requests. Returns `None` if the run had nothing to prove.
     pub fn check(input: &Input) -> Option<Serving> {
-        let (_, ServingRecord { must_serve, from, probes, .. }) =
-            ServingRecord::find(input.history)?;
-        let (has_probes, probes) = (probes.is_some(), probes.unwrap_or_default());
-        let abandoned =
-            abandoned_nodes(input, must_serve).into_iter().map(|node| &input.nodes[node]);
+        let (_, record) = ServingRecord::find(input.history)?;
+        if let Some(failure) = NotServing::of_final_requests(input, &record) {
+            return Some(Serving::failed(failure));
+        }
+        let probes = record.probes.as_ref()?;
+
+        // `untested` makes the verdict of such a run unknown.
         let refused = plausibly_refused(input);
-        let failure = NotServing::new(input, from, abandoned.collect(), &[]).or_else(|| {
-            if !refused.is_empty() {
-                return None;
-            }
-            let nodes = probes.nodes.iter().map(String::as_str).collect();
-            NotServing::new(input, from, nodes, &probes.missing)
-        });
-        let summary = match &failure {
-            Some(failure) => failure.summary(),
-            None if missed_target(input).is_some() => EARLIER_FAILURE.to_owned(),
-            None if !refused.is_empty() => {
-                format!(
-                    "the cluster answered clients, but refused every {}",
-                    joined(refused.iter(), "or")
-                )
-            }
-            None => success_in_words(must_serve, &probes),
+        if !refused.is_empty() {
+            let kinds = joined(refused.iter(), "or");
+            let summary = format!("the cluster answered clients, but refused every {kinds}");
+            return Some(Serving { summary, failure: None });
+        }
+
+        if let Some(failure) = NotServing::of_probes(input, record.from, probes) {
+            return Some(Serving::failed(failure));
+        }
+        let summary = match missed_target(input) {
+            Some(_) => EARLIER_FAILURE.to_owned(),
+            None => success_in_words(record.must_serve, probes),
         };
-        (has_probes || failure.is_some()).then_some(Serving { summary, failure })
+        Some(Serving { summary, failure: None })
+    }
+
+    fn failed(failure: NotServing) -> Serving {
+        Serving { summary: failure.summary(), failure: Some(failure) }
     }
 }
 
@@ -154,9 +170,10 @@ pub fn missed_target(input: &Input) -> Option<Target> {
         && record.is_fault_free
         && !input.workload().may_elect_leader();
     let failures = WorkloadCounts::of(input.history).failures;
-    let target =
-        Target { name: targets::FAILURES, unit: "", limit: 0.0, measured: Some(failures as f64) };
-    (applies && failures > 0).then_some(target)
+    if !applies || failures == 0 {
+        return None;
+    }
+    Some(Target { name: targets::FAILURES, unit: "", limit: 0.0, measured: Some(failures as f64) })
 }
 
 impl Check for Serving {
@@ -206,43 +223,72 @@ struct Attempts {
 }
 
 impl NotServing {
-    /// Describes the probes of the `missing` kinds at `nodes`, or without such kinds, their failed final requests.
-    fn new(input: &Input, from: Time, nodes: Vec<&str>, missing: &[String]) -> Option<NotServing> {
-        let purpose = [if missing.is_empty() { Purpose::Final } else { Purpose::ServingProbe }];
-        let attempts = |name: &str| {
-            let requests = operations_for(input.history, &purpose)
-                .filter(|(operation, ..)| input.nodes[operation.node] == *name)
-                .map(|(_, invoked, completed)| (invoked, completed))
-                .filter(|(invoked, completed)| match missing {
-                    [] => completed.is_none_or(|event| event.failure.is_some()),
-                    _ => missing.iter().any(|f| f == invoked.f),
-                });
-            Attempts::new(name, requests.collect())
-        };
-        let nodes: Vec<_> = nodes.into_iter().filter_map(attempts).collect();
-        (!nodes.is_empty()).then(|| NotServing { from, missing: missing.to_vec(), nodes })
+    /// Describes the failed final requests at the nodes whose clients gave up, if there are such nodes.
+    fn of_final_requests(input: &Input, record: &ServingRecord) -> Option<NotServing> {
+        let mut nodes = vec![];
+        for node in abandoned_nodes(input, record.must_serve) {
+            let name = &input.nodes[node];
+            let mut requests = requests_to(name, &[Purpose::Final], input);
+            requests.retain(|(_, completed)| completed.is_none_or(|end| end.failure.is_some()));
+            nodes.extend(Attempts::new(name, &requests));
+        }
+        if nodes.is_empty() {
+            return None;
+        }
+        Some(NotServing { from: record.from, missing: vec![], nodes })
+    }
+
+    /// Describes the probes of the kinds that never succeeded, if there are such kinds.
+    fn of_probes(input: &Input, from: Time, probes: &ServingProbes) -> Option<NotServing> {
+        let mut nodes = vec![];
+        for name in &probes.nodes {
+            let mut requests = requests_to(name, &[Purpose::ServingProbe], input);
+            requests.retain(|(invoked, _)| probes.missing.iter().any(|kind| kind == invoked.f));
+            nodes.extend(Attempts::new(name, &requests));
+        }
+        if nodes.is_empty() {
+            return None;
+        }
+        Some(NotServing { from, missing: probes.missing.clone(), nodes })
     }
 
     /// Summarises the failure: `n0, n1 completed no broadcast or read`.
     fn summary(&self) -> String {
         let nodes = listed(self.nodes.iter().map(|attempts| &attempts.node));
-        match self.missing.is_empty() {
-            true => format!("the final requests to {nodes} failed"),
-            false => format!("{nodes} completed no {}", joined(self.missing.iter(), "or")),
+        if self.missing.is_empty() {
+            format!("the final requests to {nodes} failed")
+        } else {
+            format!("{nodes} completed no {}", joined(self.missing.iter(), "or"))
         }
     }
 }
 
+/// An invocation, with its completion if it has one.
+type RequestEvents<'a> = (&'a Event, Option<&'a Event>);
+
+fn requests_to<'a>(
+    node: &str,
+    purposes: &'a [Purpose],
+    input: &Input<'a>,
+) -> Vec<RequestEvents<'a>> {
+    operations_for(input.history, purposes)
+        .filter(|(operation, ..)| input.nodes[operation.node] == *node)
+        .map(|(_, invoked, completed)| (invoked, completed))
+        .collect()
+}
+
 impl Attempts {
-    /// Summarises `requests`, each an invocation with its completion. Returns `None` if there are none.
-    fn new(node: &str, requests: Vec<(&Event, Option<&Event>)>) -> Option<Attempts> {
-        let ((first, _), (last, _)) = (requests.first()?, requests.last()?);
+    /// Summarises `requests`. Returns `None` if there are none.
+    fn new(node: &str, requests: &[RequestEvents]) -> Option<Attempts> {
+        let (first, _) = requests.first()?;
+        let (last, _) = requests.last()?;
+
         let mut outcomes = BTreeMap::new();
-        for (_, completed) in &requests {
-            *outcomes
-                .entry(outcome_in_words(*completed, "ok, but at another node"))
-                .or_default() += 1;
+        for (_, completed) in requests {
+            let outcome = outcome_in_words(*completed, "ok, but at another node");
+            *outcomes.entry(outcome).or_default() += 1;
         }
+
         let last_request = format!("{} {}", last.f, in_words(&last.value));
         Some(Attempts {
             node: node.to_owned(),

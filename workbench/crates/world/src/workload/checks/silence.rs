@@ -6,7 +6,7 @@ use crate::checker::unreachable::failed_operations;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::classification::Purpose;
-use crate::record::history::{Failure, History};
+use crate::record::history::{Event, Failure, History};
 use crate::record::partitions::PartitionRecord;
 use crate::text::listed;
 use crate::time::Time;
@@ -38,33 +38,47 @@ struct SilentNode {
 impl Silence {
     pub fn find(history: &History, nodes: &NodeNames, last_phases: &[Purpose]) -> Option<Silence> {
         let after_faults: Vec<_> = failed_operations(history, nodes, last_phases).collect();
-        let silent_node = |node: usize| {
-            let last = after_faults
-                .iter()
-                .rfind(|failed| failed.node == node && !failed.is_unreachable)?
-                .invoked;
-            let mut unanswered = vec![];
-            for (_, invoked, completed) in
-                history.pairs().filter(|(operation, ..)| operation.node == node)
-            {
-                if completed.is_some_and(|event| event.failure == Some(Failure::Timeout)) {
-                    unanswered.push(invoked.time);
-                } else {
-                    unanswered.clear();
-                }
+        let mut silent_nodes = vec![];
+        for (node, name) in nodes.iter().enumerate() {
+            let last =
+                after_faults.iter().rfind(|failed| failed.node == node && !failed.is_unreachable);
+            if let Some(last) = last {
+                let timeouts = trailing_timeouts(history, node);
+                silent_nodes.extend(SilentNode::new(name, &timeouts, last.invoked));
             }
-            Some(SilentNode {
-                node: nodes[node].to_owned(),
-                since: *unanswered
-                    .first()
-                    .filter(|first| unanswered.len() >= MIN_TIMEOUTS && **first < last.time)?,
-                timeouts: unanswered.len(),
-                last_request: format!("{}{}", if last.is_final { "final " } else { "" }, last.f),
-                last_sent: last.time,
-            })
-        };
-        let silent_nodes: Vec<_> = (0..nodes.count()).filter_map(silent_node).collect();
-        (!silent_nodes.is_empty()).then_some(Silence { silent_nodes })
+        }
+        if silent_nodes.is_empty() { None } else { Some(Silence { silent_nodes }) }
+    }
+}
+
+/// When each request to `node` was sent, after the last request that didn't time out.
+fn trailing_timeouts(history: &History, node: usize) -> Vec<Time> {
+    let mut timeouts = vec![];
+    for (_, invoked, completed) in history.pairs().filter(|(operation, ..)| operation.node == node)
+    {
+        if completed.is_some_and(|event| event.failure == Some(Failure::Timeout)) {
+            timeouts.push(invoked.time);
+        } else {
+            timeouts.clear();
+        }
+    }
+    timeouts
+}
+
+impl SilentNode {
+    /// Returns `None` unless there are enough `timeouts`, and they started before the node's `last` failed request.
+    fn new(name: &str, timeouts: &[Time], last: &Event) -> Option<SilentNode> {
+        let since = *timeouts.first()?;
+        if timeouts.len() < MIN_TIMEOUTS || since >= last.time {
+            return None;
+        }
+        Some(SilentNode {
+            node: name.to_owned(),
+            since,
+            timeouts: timeouts.len(),
+            last_request: format!("{}{}", if last.is_final { "final " } else { "" }, last.f),
+            last_sent: last.time,
+        })
     }
 }
 

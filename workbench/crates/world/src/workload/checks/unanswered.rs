@@ -18,6 +18,9 @@ use crate::workload::explanation::{Annotated, Reason};
 /// The findings which say that no node returned an acknowledged value.
 const NEVER_RETURNED: [Finding; 2] = [Finding::LOST, Finding("unseen")];
 
+const DATA_MAY_EXIST: &str =
+    "the final phase could not read everything, so the data that is missing below may still exist";
+
 /// The explanations of a run's failed requests.
 #[derive(Default)]
 pub struct FailureReasons {
@@ -37,56 +40,32 @@ impl FailureReasons {
         if results.verdict == Verdict::Valid {
             return Ok(reasons);
         }
-        let mut explain = |failed: &[&FailedOperation]| {
-            journal.rewind()?;
-            failures::explain(failed, nodes, history, journal)
-        };
-        let all = Vec::from_iter(failed_operations(history, nodes, Purpose::WORKLOAD));
-        let findings = results.workload.findings();
-        let is_never_returned =
-            findings.first().is_some_and(|first| NEVER_RETURNED.contains(first));
-        // Unlike a set, a log is read in several requests, so a failed one leaves that node's log incomplete.
-        let is_log_unfinished =
-            results.workload.logs() > 0 && findings.first() == Some(&Finding::INCOMPLETE);
-        // Without final requests, faults or probes, only the main phase can show that a node has stopped.
-        let is_plain =
-            history.events().iter().all(|it| !it.is_final && it.process != Process::Nemesis);
-        let last_phases: &[Purpose] =
-            match is_plain && results.workload.verdict() == Verdict::Invalid {
-                true => &[Purpose::Planned],
-                false => &[Purpose::Final, Purpose::ServingProbe],
-            };
-        let mut finals: Vec<&FailedOperation> = vec![];
-        if findings.contains(&Finding::OVERLOADED) || findings.contains(&Finding::NOT_SERVING) {
-            // These checks already say that the nodes have stopped answering.
-        } else if let Some(silence) = Silence::find(history, nodes, last_phases) {
-            reasons
-                .add(silence, is_never_returned || results.workload.verdict() != Verdict::Invalid);
-        } else {
-            finals.extend(
-                all.iter().filter(|failed| failed.invoked.is_final && !failed.is_unreachable),
-            );
-            // If some node answered all its final requests without a value, failures elsewhere don't explain the loss.
-            let fails_everywhere = operations_for(history, &[Purpose::Final])
-                .all(|(operation, ..)| finals.iter().any(|failed| failed.node == operation.node));
-            let is_root = is_log_unfinished || is_never_returned && fails_everywhere;
-            finals.retain(|failed| is_root || *failed.failure == Failure::Timeout);
-            if let Some(request) = explain(&finals)? {
-                let note = "the final phase could not read everything, so the data that is missing below may still exist";
-                reasons.add(Annotated::new(request, is_root.then(|| note.to_owned())), is_root);
+
+        let failed: Vec<_> = failed_operations(history, nodes, Purpose::WORKLOAD).collect();
+        let mut explained_finals = vec![];
+        match Ending::find(results, nodes, history, &failed) {
+            Ending::AlreadyExplained => {}
+            Ending::Silence { silence, is_root } => reasons.add(silence, is_root),
+            Ending::FailedFinals { finals, is_root } => {
+                journal.rewind()?;
+                if let Some(request) = failures::explain(&finals, nodes, history, journal)? {
+                    let note = if is_root { Some(DATA_MAY_EXIST.to_owned()) } else { None };
+                    reasons.add(Annotated::new(request, note), is_root);
+                }
+                explained_finals = finals;
             }
         }
+
         // Requests to nodes that were down or paused can far outnumber the failures that matter.
         let excuses_outages = results.stats.unreachable.is_excused;
-        let unexcused =
-            Vec::from_iter(all.iter().filter(|failed| !(excuses_outages && failed.is_unreachable)));
-        let first =
-            |failures: &[&FailedOperation]| failures.first().map(|failed| failed.invoked.index);
-        if has_too_many_failures(results)
-            && first(&unexcused) != first(&finals)
-            && let Some(request) = explain(&unexcused)?
-        {
-            reasons.others.insert(0, Box::new(request));
+        let unexcused: Vec<_> =
+            failed.iter().filter(|failed| !(excuses_outages && failed.is_unreachable)).collect();
+        let is_explained = first_index(&unexcused) == first_index(&explained_finals);
+        if has_too_many_failures(results) && !is_explained {
+            journal.rewind()?;
+            if let Some(request) = failures::explain(&unexcused, nodes, history, journal)? {
+                reasons.others.insert(0, Box::new(request));
+            }
         }
         Ok(reasons)
     }
@@ -98,6 +77,75 @@ impl FailureReasons {
             self.others.push(Box::new(reason));
         }
     }
+}
+
+/// What went wrong with the requests at the end of a run. `is_root` says whether that has caused the other findings.
+enum Ending<'a> {
+    /// Another check already says that the nodes have stopped answering.
+    AlreadyExplained,
+    Silence {
+        silence: Silence,
+        is_root: bool,
+    },
+    /// The failed final requests that are worth explaining. There may be none.
+    FailedFinals {
+        finals: Vec<&'a FailedOperation<'a>>,
+        is_root: bool,
+    },
+}
+
+impl<'a> Ending<'a> {
+    fn find(
+        results: &Results,
+        nodes: &NodeNames,
+        history: &History,
+        failed: &'a [FailedOperation<'a>],
+    ) -> Ending<'a> {
+        let findings = results.workload.findings();
+        if findings.contains(&Finding::OVERLOADED) || findings.contains(&Finding::NOT_SERVING) {
+            return Ending::AlreadyExplained;
+        }
+
+        let has_violation = results.workload.verdict() == Verdict::Invalid;
+        let is_never_returned =
+            findings.first().is_some_and(|first| NEVER_RETURNED.contains(first));
+        if let Some(silence) = Silence::find(history, nodes, last_phases(history, has_violation)) {
+            return Ending::Silence { silence, is_root: is_never_returned || !has_violation };
+        }
+
+        let mut finals: Vec<_> = failed
+            .iter()
+            .filter(|failed| failed.invoked.is_final && !failed.is_unreachable)
+            .collect();
+        // If some node answered all its final requests without a value, failures elsewhere don't explain the loss.
+        let fails_everywhere = operations_for(history, &[Purpose::Final])
+            .all(|(operation, ..)| finals.iter().any(|failed| failed.node == operation.node));
+        // Unlike a set, a log is read in several requests, so a failed one leaves that node's log incomplete.
+        let is_log_unfinished =
+            results.workload.logs() > 0 && findings.first() == Some(&Finding::INCOMPLETE);
+
+        let is_root = is_log_unfinished || (is_never_returned && fails_everywhere);
+        if !is_root {
+            finals.retain(|failed| *failed.failure == Failure::Timeout);
+        }
+        Ending::FailedFinals { finals, is_root }
+    }
+}
+
+/// The requests that can show that a node has stopped answering.
+fn last_phases(history: &History, has_violation: bool) -> &'static [Purpose] {
+    // Without final requests, faults or probes, there is only the main phase.
+    let has_only_main_phase =
+        history.events().iter().all(|event| !event.is_final && event.process != Process::Nemesis);
+    if has_only_main_phase && has_violation {
+        &[Purpose::Planned]
+    } else {
+        &[Purpose::Final, Purpose::ServingProbe]
+    }
+}
+
+fn first_index(failures: &[&FailedOperation]) -> Option<usize> {
+    failures.first().map(|failed| failed.invoked.index)
 }
 
 fn has_too_many_failures(results: &Results) -> bool {

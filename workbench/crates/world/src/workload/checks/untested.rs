@@ -2,7 +2,7 @@
 //!
 //! If a flag asked for the check, the verdict is unknown. Otherwise the verdict stays Maelstrom's, with a warning.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::answers::MIN_SAMPLE;
 use super::downtime::Downtime;
@@ -11,7 +11,7 @@ use super::serving::{abandoned_nodes, plausibly_refused};
 use super::{Check, Priority};
 use crate::checker::unreachable::failed_operations;
 use crate::checker::{Finding, targets};
-use crate::compact::IndexMap;
+use crate::compact::{CollectCompact, IndexMap};
 use crate::record::classification::{Purpose, is_success, operations_for};
 use crate::record::final_reader;
 use crate::record::history::History;
@@ -21,6 +21,7 @@ use crate::record::liveness::liveness_start;
 use crate::record::serving::{MustServe, ServingRecord, first_probe, has_judged_probes};
 use crate::record::steady_state::{DiskSizes, DiskWrites, Measurement};
 use crate::text::{joined, listed};
+use crate::time::Time;
 use crate::workload::Input;
 
 #[derive(Debug)]
@@ -34,28 +35,41 @@ pub struct Untested {
 impl Untested {
     /// The most important gap in the evidence of a run that no check has rejected.
     pub fn check(input: &Input) -> Option<Untested> {
-        let history = input.history;
-        let is_final_state_required = input.workload().requires_final_reads(input);
-        let required = disks(history)
-            .or_else(|| unasked_nodes(history))
-            .or_else(|| refused_kinds(input))
-            .or_else(|| Downtime::check(history)?.why_undecided())
-            .or_else(|| final_state(input).filter(|_| is_final_state_required));
-        let is_required = required.is_some();
-        let what = required
-            .or_else(|| final_state(input))
-            .or_else(|| unread_nodes(input))
-            .or_else(|| recovery(input))
-            .or_else(|| hot_key(history))?;
-        Some(Untested { finding: Finding::UNTESTED, what, is_required })
+        if let Some(what) = required_gap(input) {
+            return Some(Untested { finding: Finding::UNTESTED, what, is_required: true });
+        }
+        let what = other_gap(input)?;
+        Some(Untested { finding: Finding::UNTESTED, what, is_required: false })
     }
 
     /// A *vacuous* pass: the checker of a custom workload says that it had nothing to judge.
     pub fn vacuous(history: &History) -> Option<Untested> {
-        let objection = history.judgement()?.objection.as_ref();
-        let what = objection.filter(|it| it.kind == ObjectionKind::Untested)?.message.clone();
+        let objection = history.judgement()?.objection.as_ref()?;
+        if objection.kind != ObjectionKind::Untested {
+            return None;
+        }
+        let what = objection.message.clone();
         Some(Untested { finding: Finding::VACUOUS, what, is_required: false })
     }
+}
+
+/// A gap in a check that a flag has asked for.
+fn required_gap(input: &Input) -> Option<String> {
+    let history = input.history;
+    let is_final_state_required = input.workload().requires_final_reads(input);
+    disks(history)
+        .or_else(|| unasked_nodes(history))
+        .or_else(|| refused_kinds(input))
+        .or_else(|| Downtime::check(history)?.why_undecided())
+        .or_else(|| final_state(input).filter(|_| is_final_state_required))
+}
+
+/// A gap that is only worth a warning.
+fn other_gap(input: &Input) -> Option<String> {
+    final_state(input)
+        .or_else(|| unread_nodes(input))
+        .or_else(|| recovery(input))
+        .or_else(|| hot_key(input.history))
 }
 
 /// Empty disks prove nothing, because a real process may write its files where the workbench doesn't measure them.
@@ -63,15 +77,25 @@ fn disks(history: &History) -> Option<String> {
     let has_no_size = DiskSizes::find(history)
         .is_some_and(|(_, sizes)| sizes.disks.values().all(|size| *size == 0));
     let has_no_writes = DiskWrites::find(history).is_some_and(|(_, writes)| !writes.are_disks_used);
-    (has_no_size || has_no_writes).then(|| {
-        "the use of disks, which are empty: save the state with node.disk(), or in $WORKBENCH_DISK".into()
-    })
+    if !has_no_size && !has_no_writes {
+        return None;
+    }
+    Some(
+        "the use of disks, which are empty: save the state with node.disk(), or in $WORKBENCH_DISK"
+            .into(),
+    )
 }
 
 fn unasked_nodes(history: &History) -> Option<String> {
-    let unasked = ServingRecord::find(history)?.1.probes?.unasked;
+    let (_, record) = ServingRecord::find(history)?;
+    let unasked = record.probes?.unasked;
+    if unasked.is_empty() {
+        return None;
+    }
     let names = listed(unasked.iter());
-    (!unasked.is_empty()).then(|| format!("{names}, where some kind of operation neither started nor succeeded. If that is intended, use --must-serve cluster"))
+    Some(format!(
+        "{names}, where some kind of operation neither started nor succeeded. If that is intended, use --must-serve cluster"
+    ))
 }
 
 fn refused_kinds(input: &Input) -> Option<String> {
@@ -86,59 +110,82 @@ fn refused_kinds(input: &Input) -> Option<String> {
 }
 
 fn final_state(input: &Input) -> Option<String> {
-    let must_serve = match input.workload().may_elect_leader() {
-        true => MustServe::Cluster,
-        false => MustServe::EveryNode,
-    };
+    let may_have_leader = input.workload().may_elect_leader();
+    let must_serve = if may_have_leader { MustServe::Cluster } else { MustServe::EveryNode };
     let nodes = abandoned_nodes(input, must_serve);
+    if nodes.is_empty() {
+        return None;
+    }
     let names = listed(nodes.iter().map(|node| &input.nodes[*node]));
-    (!nodes.is_empty()).then(|| format!("the final state of {names}, whose final requests failed"))
+    Some(format!("the final state of {names}, whose final requests failed"))
 }
 
 /// Names the nodes that have answered only probes at the end, if the checker couldn't judge those.
 fn unread_nodes(Input { history, nodes, .. }: &Input) -> Option<String> {
-    ServingRecord::find(history).filter(|_| !has_judged_probes(history))?;
-    let was_asked = |node, purpose| {
-        operations_for(history, &[purpose]).any(|(operation, ..)| operation.node == node)
-    };
-    operations_for(history, &[Purpose::Final])
-        .next()
-        .filter(|_| !final_reader::is_recorded(history))?;
-    let unread: Vec<_> = (0..nodes.count())
-        .filter(|&node| was_asked(node, Purpose::ServingProbe) && !was_asked(node, Purpose::Final))
-        .collect();
-    let names = listed(unread.iter().map(|node| &nodes[*node]));
-    (!unread.is_empty()).then(|| format!("the final state of {names}, which had no final request"))
+    if first_probe(history).is_none() || has_judged_probes(history) {
+        return None;
+    }
+    let read = asked_nodes(history, Purpose::Final);
+    if read.is_empty() || final_reader::is_recorded(history) {
+        return None;
+    }
+
+    let probed = asked_nodes(history, Purpose::ServingProbe);
+    let unread: Vec<&str> = probed.difference(&read).map(|node| &nodes[*node]).collect();
+    if unread.is_empty() {
+        return None;
+    }
+    Some(format!("the final state of {}, which had no final request", listed(unread.iter())))
+}
+
+fn asked_nodes(history: &History, purpose: Purpose) -> BTreeSet<usize> {
+    operations_for(history, &[purpose]).map(|(operation, ..)| operation.node).collect_compact()
 }
 
 /// Names a kind of operation that wasn't succeeding when the run ended, if no probes have tested it since.
-fn recovery(input @ Input { history, nodes, .. }: &Input) -> Option<String> {
-    if first_probe(history).is_some() || liveness_start(history).is_some() {
+fn recovery(input: &Input) -> Option<String> {
+    if first_probe(input.history).is_some() || liveness_start(input.history).is_some() {
         return None;
     }
-    if let Some(f) = excused_kinds(input).first() {
+    if let Some(kind) = excused_kinds(input).first() {
         return Some(format!(
-            "{f}, which never succeeded, perhaps because of faults or conflicts. See --must-serve"
+            "{kind}, which never succeeded, perhaps because of faults or conflicts. See --must-serve"
         ));
     }
+    let (kind, since) = stopped_kind(input)?;
+    Some(format!(
+        "whether the cluster recovers: no {kind} succeeded after {since}. See --must-serve"
+    ))
+}
+
+/// Finds a kind of operation that kept failing after its last success. Also returns the time of that success.
+fn stopped_kind(Input { history, nodes, .. }: &Input) -> Option<(&'static str, Time)> {
     let mut last_successes = IndexMap::default();
-    let completions = history.pairs().filter_map(|(.., completed)| completed);
-    last_successes.extend(completions.filter(|end| is_success(end)).map(|end| (end.f, end.time)));
-    let mut trailing: BTreeMap<&str, usize> = BTreeMap::new();
-    for failed in failed_operations(history, nodes, Purpose::WORKLOAD) {
-        let is_late =
-            last_successes.get(failed.invoked.f).is_some_and(|ok| *ok < failed.invoked.time);
-        let is_excused = failed.is_unreachable || failed.failure.is_about_data();
-        *trailing.entry(failed.invoked.f).or_default() += usize::from(is_late && !is_excused);
+    for (_, _, completed) in history.pairs() {
+        if let Some(success) = completed.filter(|event| is_success(event)) {
+            last_successes.insert(success.f, success.time);
+        }
     }
-    let (f, _) = trailing.into_iter().find(|(_, count)| *count >= MIN_SAMPLE)?;
-    let since = last_successes[f];
-    Some(format!("whether the cluster recovers: no {f} succeeded after {since}. See --must-serve"))
+
+    let mut later_failures: BTreeMap<&'static str, usize> = BTreeMap::new();
+    for failed in failed_operations(history, nodes, Purpose::WORKLOAD) {
+        let kind = failed.invoked.f;
+        let is_later = last_successes.get(kind).is_some_and(|last| *last < failed.invoked.time);
+        let is_excused = failed.is_unreachable || failed.failure.is_about_data();
+        if is_later && !is_excused {
+            *later_failures.entry(kind).or_default() += 1;
+        }
+    }
+
+    let (kind, _) = later_failures.into_iter().find(|(_, count)| *count >= MIN_SAMPLE)?;
+    Some((kind, last_successes[kind]))
 }
 
 fn hot_key(history: &History) -> Option<String> {
-    (HottestKey::find(history).is_some() && targets::check_hot_key(history).is_none())
-        .then(|| "--max-key-share, because too few operations succeeded".into())
+    if HottestKey::find(history).is_none() || targets::check_hot_key(history).is_some() {
+        return None;
+    }
+    Some("--max-key-share, because too few operations succeeded".into())
 }
 
 impl Check for Untested {

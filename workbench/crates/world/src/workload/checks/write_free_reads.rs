@@ -45,17 +45,19 @@ impl WriteFreeReads {
     /// Evaluates the reads. Returns `None` if the run didn't record its disk writes.
     pub fn check(history: &History, nodes: &NodeNames) -> Option<WriteFreeReads> {
         let (_, DiskWrites { reads, are_disks_used }) = DiskWrites::find(history)?;
-        let read = |(index, writers)| {
-            let (operation, invoked, completed) = history.pairs().nth(index)?;
-            let is_ok = completed.is_some_and(|event| event.kind == Kind::Ok);
-            Some(ProbedRead {
+        let mut probed = vec![];
+        for (index, writers) in reads {
+            let Some((operation, invoked, completed)) = history.pairs().nth(index) else {
+                continue;
+            };
+            probed.push(ProbedRead {
                 node: nodes[operation.node].to_owned(),
                 at: invoked.time,
-                is_ok,
+                is_ok: completed.is_some_and(|event| event.kind == Kind::Ok),
                 writers,
-            })
-        };
-        Some(WriteFreeReads { reads: reads.into_iter().filter_map(read).collect(), are_disks_used })
+            });
+        }
+        Some(WriteFreeReads { reads: probed, are_disks_used })
     }
 
     fn successes(&self) -> usize {
@@ -89,9 +91,12 @@ impl Check for WriteFreeReads {
     }
 
     fn problem(&self) -> Option<(Finding, String)> {
+        if self.is_valid() {
+            return None;
+        }
         let finding =
             if self.successes() == 0 { Finding::NO_PROGRESS } else { Finding::WRITES_ON_READ };
-        (!self.is_valid()).then(|| (finding, self.summary()))
+        Some((finding, self.summary()))
     }
 
     fn row(&self) -> (&'static str, String) {
