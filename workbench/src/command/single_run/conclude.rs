@@ -33,14 +33,25 @@ pub(crate) fn conclude_with(
     run.write_record_with(source, store)?;
     // Even without a verdict, write the step-by-step story of the failure. This must happen now, because the story
     // needs the nodes' log lines and disk accesses, which are only in memory.
-    let Some(results) = &run.results else { return store_story(run, store).map(|_| String::new()) };
+    let Some(results) = &run.results else {
+        store_story(run, store)?;
+        return Ok(String::new());
+    };
+
     let explanation = console.patiently("explaining the results", || run.explain())?;
     run.write_results(&explanation, store)?;
-    let report = draw_page(store, console, "run", || render(run, &explanation, store));
-    let report = report.map(|page| console::link(&page, console.terminal().has_stdout));
-    let (rows, style) = (run.extra_rows(), style(results.verdict));
-    let (store, report) = (store.shown(), report.as_deref());
-    Ok(render_summary_with(&run.info, results, &rows, &explanation, store, report, style))
+
+    let page = draw_page(store, console, "run", || render(run, &explanation, store));
+    let link = page.map(|page| console::link(&page, console.terminal().has_stdout));
+    Ok(render_summary_with(
+        &run.info,
+        results,
+        &run.extra_rows(),
+        &explanation,
+        store.shown(),
+        link.as_deref(),
+        style(results.verdict),
+    ))
 }
 
 /// Judges the stored run at `path` again, and rewrites its files. Returns the results and the summary to print.
@@ -55,6 +66,7 @@ pub fn judge_again(path: &Path, console: &Console) -> Result<(Results, String), 
              It ended with:\n\n{why}"
         )));
     }
+
     // Take a lock, because two concurrent checks of the same run would write to the same files.
     let _lock = Lock::wait(&store.path().join("journal.jsonl"));
     let mut run = FinishedRun::read(&store)?;
@@ -62,7 +74,9 @@ pub fn judge_again(path: &Path, console: &Console) -> Result<(Results, String), 
     run.judge_with_current_checker();
     let results =
         run.results.clone().unwrap_or_else(|| source.check(&run.info.input(&run.history)));
-    (run.info.outcome, run.results) = (results.verdict.into(), Some(results.clone()));
+    run.info.outcome = results.verdict.into();
+    run.results = Some(results.clone());
+
     let text = store.replace(|| conclude_with(&run, source, &store, console))?;
     update_index_around(&store);
     Ok((results, text))
@@ -87,10 +101,11 @@ pub fn print_what_is_left(store: &Store, error: &Error, options: &Options, conso
     let is_interrupted = matches!(error, Error::Interrupted);
     // After Ctrl-C, render the report only if that is quick.
     let is_rendered = !is_interrupted || bytes <= MAX_QUICKLY_RENDERED_BYTES;
-    let draw = || draw_page(store, console, "run", || render_report(store));
-    let report = is_rendered.then(draw).flatten();
-    let report = report.map(|page| console::link(&page, console.terminal().has_stderr));
-    let mut text = render_places(store.shown(), report.as_deref());
+    let page =
+        if is_rendered { draw_page(store, console, "run", || render_report(store)) } else { None };
+    let link = page.map(|page| console::link(&page, console.terminal().has_stderr));
+
+    let mut text = render_places(store.shown(), link.as_deref());
     if !is_rendered {
         text += &format!("\nTo render its report: {}", options.draw_report(store.shown()));
     }

@@ -103,13 +103,7 @@ impl PreparedRun {
     pub fn new(options: &Options, console: Arc<Console>) -> PreparedRun {
         let seed = options.seed_or_random();
         let options = options.for_seed(seed);
-        let prepared = options.plan(seed).and_then(|plan| {
-            let store = Store::create(&options.store, options.workload().name())?;
-            console.line(&format!("{}, seed {seed}", options.introduction()));
-            options.without_effect().iter().for_each(|note| console.line(note));
-            write_scenario(&options, seed, &store)?;
-            Ok((plan, store))
-        });
+        let prepared = prepare(&options, seed, &console);
         PreparedRun { options, seed, console, prepared }
     }
 
@@ -134,6 +128,17 @@ impl PreparedRun {
     }
 }
 
+fn prepare(options: &Options, seed: u64, console: &Console) -> Result<(Plan, Store), Error> {
+    let plan = options.plan(seed)?;
+    let store = Store::create(&options.store, options.workload().name())?;
+    console.line(&format!("{}, seed {seed}", options.introduction()));
+    for note in options.without_effect() {
+        console.line(&note);
+    }
+    write_scenario(options, seed, &store)?;
+    Ok((plan, store))
+}
+
 /// Prints why there is no verdict. Returns the exit status.
 pub(crate) fn no_verdict(error: &Error, seed: u64) -> u8 {
     console::print_stderr(&format!("\n{}", render_no_verdict(error, seed)));
@@ -149,26 +154,24 @@ async fn execute(
 ) -> Result<RunExit, Error> {
     let (plan, store) = prepared?;
     let store = Arc::new(store);
+
     // Start the nodes before creating the journal (the message log), so that a failed start leaves no journal behind.
     let cluster = start(&options, seed, &store)?;
     let journal = Journal::new(store.stream("journal.jsonl")?, &options.nodes);
-    let (shown, ctrl_c) = (console.clone(), &mut *ctrl_c);
     let inputs = RunInputs {
         seed,
         plan,
         cluster,
         journal,
-        console: shown,
-        ctrl_c,
+        console: console.clone(),
+        ctrl_c: &mut *ctrl_c,
         watchdog: watchdog.clone(),
     };
     let (recording, outcome) = run(&options.run_settings(), inputs).await;
-    let ended = EndedRun { recording, outcome, watchdog };
 
-    let written = store.clone();
     // Judging a long history is slow, so do it on another thread and keep listening for Ctrl-C.
-    let judging =
-        spawn_blocking(move || write_and_judge(&options, seed, ended, &written, &console, caveats));
+    let ended = EndedRun { options, seed, store: store.clone(), console, watchdog };
+    let judging = spawn_blocking(move || ended.write_and_judge(recording, outcome, caveats));
     tokio::select! {
         biased;
         () = ctrl_c.pressed() => {
@@ -181,54 +184,76 @@ async fn execute(
     }
 }
 
+/// A run whose nodes have stopped. It has yet to be judged and stored.
 struct EndedRun {
-    recording: Recording,
-    /// An error here means that the run gets no verdict.
-    outcome: Result<(), Error>,
+    options: Options,
+    seed: u64,
+    store: Arc<Store>,
+    console: Arc<Console>,
     watchdog: Watchdog,
 }
 
-fn write_and_judge(
-    options: &Options,
-    seed: u64,
-    EndedRun { recording, outcome, watchdog }: EndedRun,
-    store: &Store,
-    console: &Console,
-    caveats: FindCaveats,
-) -> Result<RunExit, Error> {
-    // After a system error, don't mark the journal as complete, because a write to it may have failed.
-    if !matches!(outcome, Err(Error::System { .. })) {
-        store.complete("journal.jsonl")?;
+impl EndedRun {
+    /// If `outcome` is an error, the run gets no verdict, but its record is still stored.
+    fn write_and_judge(
+        &self,
+        recording: Recording,
+        mut outcome: Result<(), Error>,
+        caveats: FindCaveats,
+    ) -> Result<RunExit, Error> {
+        let EndedRun { options, seed, store, console, watchdog } = self;
+        // After a system error, don't mark the journal as complete, because a write to it may have failed.
+        if !matches!(outcome, Err(Error::System { .. })) {
+            store.complete("journal.jsonl")?;
+        }
+
+        let mut run = console.patiently("checking the record", || {
+            let error = outcome.as_ref().err();
+            FinishedRun::new(options, *seed, recording, error, KeptJournal::Stored(store))
+        });
+        if outcome.is_ok()
+            && let Some(delay) = watchdog.delay()
+        {
+            outcome = account_for(delay, &mut run);
+        }
+        run.info.panics = panics(store, &options.nodes);
+        if let Err(error) = outcome {
+            return self.conclude_without_verdict(&run, &error);
+        }
+
+        self.add_caveats(&mut run, caveats);
+        print(&conclude_with(&run, PlanSource::of(options), store, console)?)?;
+        Ok(RunExit::of(&run))
     }
-    let (error, journal) = (outcome.as_ref().err(), KeptJournal::Stored(store));
-    let judge = || FinishedRun::new(options, seed, recording, error, journal);
-    let mut run = console.patiently("checking the record", judge);
-    let outcome = outcome
-        .and_then(|()| watchdog.delay().map_or(Ok(()), |delay| account_for(delay, &mut run)));
-    run.info.panics = panics(store, &options.nodes);
-    // A run that ended early gets no verdict, but its record is still stored.
-    if let Err(error) = outcome {
+
+    /// Adds the warnings that the verdict may be misleading.
+    fn add_caveats(&self, run: &mut FinishedRun, caveats: FindCaveats) {
+        run.info.caveats.extend(caveats(&self.store, self.seed));
+        if self.options.scenario.is_none() {
+            let untried = untried_restarts(run);
+            run.info.caveats.extend(untried);
+        }
+        if self.watchdog.has_called_service() {
+            run.info.caveats.extend(remark_on_service_call(&self.options));
+        }
+    }
+
+    fn conclude_without_verdict(&self, run: &FinishedRun, error: &Error) -> Result<RunExit, Error> {
+        let EndedRun { options, seed, store, console, .. } = self;
         run.write_record_with(PlanSource::of(options), store)?;
         // The report's list of events needs data that is only in memory, so write that list to `story.txt` now.
         // `print_what_is_left` then renders the report from the stored files.
-        store_story(&run, store)?;
-        print_what_is_left(store, &error, options, console);
+        store_story(run, store)?;
+        print_what_is_left(store, error, options, console);
+
         // A node that can't read a reply may retry at once, and so cause a storm.
         let unreadable = Rejections::serde_errors(store, &options.nodes).rows();
         if !unreadable.is_empty() {
             console::print_stderr(&format!("\n{}", unreadable.trim_end()));
         }
-        let is_shrinkable =
-            FailureKind::of_error(&error).is_some() && !run.history.events().is_empty();
-        return Ok(RunExit { is_shrinkable, ..RunExit::without_verdict(&error, seed) });
+
+        let has_started = !run.history.events().is_empty();
+        let is_shrinkable = has_started && FailureKind::of_error(error).is_some();
+        Ok(RunExit { is_shrinkable, ..RunExit::without_verdict(error, *seed) })
     }
-    run.info.caveats.extend(caveats(store, seed));
-    if options.scenario.is_none() {
-        run.info.caveats.extend(untried_restarts(&run));
-    }
-    run.info
-        .caveats
-        .extend(remark_on_service_call(options).filter(|_| watchdog.has_called_service()));
-    print(&conclude_with(&run, PlanSource::of(options), store, console)?)?;
-    Ok(RunExit::of(&run))
 }

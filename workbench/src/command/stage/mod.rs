@@ -10,6 +10,7 @@ use clap::{Args, Parser};
 use common::Handler;
 use runner::cluster::Cluster;
 use runner::cluster::tasks::{Program, Tasks};
+use runner::cluster::watchdog::Watchdog;
 use runner::console::{Console, Terminal, print_stderr};
 use runner::run::ctrl_c::CtrlC;
 use runner::system::remove_created_files;
@@ -25,7 +26,7 @@ use super::outcomes::OutcomesArguments;
 use super::own_stdout::OwnStdout;
 use super::prune::PruneArguments;
 use super::single_run::series::NoTestCount;
-use super::single_run::{PreparedRun, RunExit};
+use super::single_run::{FindCaveats, PreparedRun, RunExit};
 use super::status_line::StatusLine;
 use super::sweep::SweepArguments;
 use crate::options::Options;
@@ -92,54 +93,105 @@ fn shrink(program: Program, arguments: &ShrinkArguments, terminal: Terminal) -> 
     Ok(status)
 }
 
+/// Simulates one run, and prints its summary and any advice. Returns the exit status.
 fn test(program: Program, mut options: Options, terminal: Terminal) -> Result<u8, Error> {
     options.check()?;
     let seed = options.seed_or_random();
     options.seed = Some(seed);
-    // `check_server` isn't part of the run, so discard anything that the server prints during it.
-    let hosting = OwnStdout::take().and_then(|_stdout| check_server(&program, &options, seed))?;
-    hosting.note.iter().for_each(|note| print_stderr(note));
-    let mut ctrl_c = CtrlC::of_process()?;
-    let (same_program, same_options) = (program.clone(), options.clone());
-    let caveats = Box::new(move |store: &Store, seed| {
-        // The determinism check simulates the seed again. Discard the servers' output, which was already printed once.
-        let _stdout = OwnStdout::take();
-        let compared = store.read("journal.jsonl", |journal| {
-            Ok(compare(&same_program, &same_options, seed, journal))
-        });
-        warnings(&same_program, &compared.and_then(|found| found).unwrap_or_default())
-    });
+
+    let hosted = hosted_program(&program, &options, seed)?;
+    let ctrl_c = CtrlC::of_process()?;
     let console = Arc::new(Console::without_progress(terminal));
-    let logs = options.log_stderr.then(|| console.clone());
-    let (prepared, own_options) = (PreparedRun::new(&options, console), options.clone());
-    let nodes = prepared.nodes().clone();
+    let simulation = Simulation {
+        prepared: PreparedRun::new(&options, console.clone()),
+        program: hosted,
+        logs: if options.log_stderr { Some(console) } else { None },
+        caveats: determinism_check(program.clone(), options.clone()),
+        options: options.clone(),
+        ctrl_c,
+    };
+
+    let nodes = simulation.prepared.nodes().clone();
     let status = StatusLine::plain(&format!("simulating seed {seed}"));
     let ended = in_virtual_time_with_seed(&nodes, seed, move |watchdog| async move {
-        let options = own_options;
-        let shared = watchdog.clone();
-        let start = |options: &Options, seed, store: &Store| {
-            let (program, folder) = (&hosting.program, store.node_logs());
-            let tasks = Tasks::start(program, &options.nodes, seed, &shared, Some(&folder), logs);
-            tasks.map(Cluster::Tasks)
+        Ok(simulation.run(watchdog).await)
+    });
+    drop(status);
+    let ended = ended.unwrap_or_else(|error| RunExit::without_verdict(&error, seed));
+
+    for paragraph in advice(&program, &options, ended.status) {
+        print_stderr(&format!("\n{}", paragraph.trim_end()));
+    }
+    ended.suggest_shrinking(&options, seed);
+    Ok(ended.status)
+}
+
+/// Checks the server, and returns it in the form in which this run must host it.
+fn hosted_program(program: &Program, options: &Options, seed: u64) -> Result<Program, Error> {
+    let hosting = {
+        // `check_server` isn't part of the run, so discard anything that the server prints during it.
+        let _stdout = OwnStdout::take()?;
+        check_server(program, options, seed)?
+    };
+    if let Some(note) = &hosting.note {
+        print_stderr(note);
+    }
+    Ok(hosting.program)
+}
+
+/// After the run, simulates its seed again, and warns if the two journals differ.
+fn determinism_check(program: Program, options: Options) -> FindCaveats {
+    Box::new(move |store: &Store, seed| {
+        // Discard the servers' output, which was already printed once.
+        let _stdout = OwnStdout::take();
+        let compared =
+            store.read("journal.jsonl", |journal| Ok(compare(&program, &options, seed, journal)));
+        let caveats = match compared {
+            Ok(Ok(caveats)) => caveats,
+            Ok(Err(_)) | Err(_) => vec![],
         };
-        let ended = prepared.run(&mut ctrl_c, watchdog, start, caveats).await;
+        warnings(&program, &caveats)
+    })
+}
+
+/// Everything that moves to the thread of a simulation.
+struct Simulation {
+    prepared: PreparedRun,
+    program: Program,
+    /// Where the nodes' log lines are shown, with `--log-stderr`.
+    logs: Option<Arc<Console>>,
+    caveats: FindCaveats,
+    /// The flags as the user typed them.
+    options: Options,
+    ctrl_c: CtrlC,
+}
+
+impl Simulation {
+    async fn run(self, watchdog: Watchdog) -> RunExit {
+        let Simulation { prepared, program, logs, caveats, options, mut ctrl_c } = self;
+        let start_nodes = |drawn: &Options, seed, store: &Store| {
+            let folder = store.node_logs();
+            let tasks = Tasks::start(&program, &drawn.nodes, seed, &watchdog, Some(&folder), logs)?;
+            Ok(Cluster::Tasks(tasks))
+        };
+        let ended = prepared.run(&mut ctrl_c, watchdog.clone(), start_nodes, caveats).await;
+
         print_hint(&options.store, &options.prune());
         if ended.status == Error::Interrupted.exit_status() {
             // Exit at once, because dropping a large cluster is slow.
             remove_created_files();
             std::process::exit(ended.status.into());
         }
-        Ok(ended)
-    });
-    drop(status);
-    let ended = ended.unwrap_or_else(|error| RunExit::without_verdict(&error, seed));
-    let advice: Vec<_> = match Verdict::of_exit_status(ended.status) {
-        Some(Verdict::Valid) => clock_hint(&program, &options).into_iter().collect(),
+        ended
+    }
+}
+
+/// The paragraphs that follow the summary of a run with this exit `status`.
+fn advice(program: &Program, options: &Options, status: u8) -> Vec<String> {
+    match Verdict::of_exit_status(status) {
+        Some(Verdict::Valid) => clock_hint(program, options).into_iter().collect(),
         Some(_) => real_clock_hint().into_iter().collect(),
         // Warnings normally appear in the summary, but a run without a verdict has no summary.
-        None => warnings(&program, &[]).iter().map(|warning| wrap("", "", warning)).collect(),
-    };
-    advice.iter().for_each(|advice| print_stderr(&format!("\n{}", advice.trim_end())));
-    ended.suggest_shrinking(&options, seed);
-    Ok(ended.status)
+        None => warnings(program, &[]).iter().map(|warning| wrap("", "", warning)).collect(),
+    }
 }
