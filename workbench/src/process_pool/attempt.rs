@@ -2,6 +2,7 @@
 
 use std::fs::File;
 use std::io::Read;
+use std::pin::pin;
 use std::sync::Arc;
 
 use runner::cluster::Cluster;
@@ -13,6 +14,7 @@ use runner::console::Console;
 use runner::run::ctrl_c::CtrlC;
 use runner::run::{RunInputs, run};
 use tokio::runtime::Builder;
+use tokio::sync::mpsc::Sender;
 use tokio::time::timeout;
 use world::error::Error;
 use world::record::journal::Journal;
@@ -33,17 +35,21 @@ pub fn attempt(
     command: &NodeCommand,
     options: &Options,
     seed: u64,
-    mut observe: impl FnMut(bool, Option<Usage>) -> bool,
+    observe: impl FnMut(bool, Option<Usage>) -> bool,
 ) -> Result<ProcessRun, Error> {
     let plan = options.plan(seed)?;
-    let runtime = Builder::new_current_thread().enable_all().build();
-    let runtime =
-        runtime.map_err(|source| Error::System { doing: "start a run".into(), source })?;
+    let runtime = Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .map_err(|source| Error::System { doing: "start a run".into(), source })?;
     let _entered = runtime.enter();
     let (processes, logs) =
         Processes::start_in_temporary_folder(command, &options.nodes, options.has_node_faults())?;
-    let (journal, watchdog) = (InMemory::default(), Watchdog::default());
-    let (settings, (interrupt, mut ctrl_c)) = (options.run_settings(), CtrlC::channel());
+
+    let settings = options.run_settings();
+    let journal = InMemory::default();
+    let watchdog = Watchdog::default();
+    let (interrupt, mut ctrl_c) = CtrlC::channel();
     let inputs = RunInputs {
         seed,
         plan,
@@ -53,25 +59,12 @@ pub fn attempt(
         ctrl_c: &mut ctrl_c,
         watchdog: watchdog.clone(),
     };
-    let mut starved: f64 = 0.0;
-    let (recording, outcome) = runtime.block_on(async {
-        let mut running = run(&settings, inputs);
-        loop {
-            if let Ok(ended) = timeout(POLL, &mut running).await {
-                return ended;
-            }
-            let usage = watchdog.take_usage();
-            starved = usage.map_or(starved, |usage| usage.starved.max(starved));
-            if !observe(watchdog.is_set_up(), usage) {
-                // If the channel is full, an interrupt is already pending.
-                let _ = interrupt.try_send(());
-            }
-        }
-    });
-    // Report once more, because the set-up may have finished after the last poll.
-    observe(watchdog.is_set_up(), None);
+    let mut monitor = Monitor { watchdog: &watchdog, observe, interrupt, starved: 0.0 };
+    let (recording, outcome) =
+        runtime.block_on(async { monitor.follow(run(&settings, inputs)).await });
+
     let outcome = outcome.map(|()| check(&recording, options));
-    let spoiled = spoiled::by_load(&outcome, watchdog.delay(), starved);
+    let spoiled = spoiled::by_load(&outcome, watchdog.delay(), monitor.starved);
     Ok(ProcessRun {
         options: options.clone(),
         seed,
@@ -82,6 +75,42 @@ pub fn attempt(
         journal: journal.take(),
         logs: logs.into_iter().map(read_log).collect(),
     })
+}
+
+/// Reports a run's use of resources to `observe`, and interrupts the run if `observe` returns false.
+struct Monitor<'a, Observe> {
+    watchdog: &'a Watchdog,
+    observe: Observe,
+    interrupt: Sender<()>,
+    /// The highest [`Usage::starved`] so far.
+    starved: f64,
+}
+
+impl<Observe: FnMut(bool, Option<Usage>) -> bool> Monitor<'_, Observe> {
+    /// Drives `running` to its end, and reports periodically.
+    async fn follow<T>(&mut self, running: impl Future<Output = T>) -> T {
+        let mut running = pin!(running);
+        loop {
+            if let Ok(ended) = timeout(POLL, &mut running).await {
+                // Report once more, because the set-up may have finished after the last poll.
+                (self.observe)(self.watchdog.is_set_up(), None);
+                return ended;
+            }
+            self.report();
+        }
+    }
+
+    fn report(&mut self) {
+        let usage = self.watchdog.take_usage();
+        if let Some(usage) = usage {
+            self.starved = self.starved.max(usage.starved);
+        }
+        let should_continue = (self.observe)(self.watchdog.is_set_up(), usage);
+        if !should_continue {
+            // If the channel is full, an interrupt is already pending.
+            let _ = self.interrupt.try_send(());
+        }
+    }
 }
 
 fn read_log(file: File) -> Vec<u8> {

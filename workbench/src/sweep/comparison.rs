@@ -16,6 +16,9 @@ const MAX_NAME_CHARS: usize = 26;
 
 const MAX_REASON_CHARS: usize = 60;
 
+/// A label, and a cell for each stage.
+type Row = (&'static str, [String; 2]);
+
 /// A stage, and how its runs ended.
 #[derive(Debug, Clone)]
 pub struct ComparedStage {
@@ -71,52 +74,57 @@ impl Comparison {
         rows.iter().map(line).collect()
     }
 
-    /// The table's rows. Lost values and convergence appear only for workloads that replicate values, like broadcast.
-    fn rows(&self) -> Vec<(&'static str, [String; 2])> {
+    fn rows(&self) -> Vec<Row> {
+        let mut rows = self.verdict_rows();
+        if self.has_values() {
+            rows.extend(self.value_rows());
+        }
+        rows.extend(self.cost_rows());
+        rows.push(("Operations ok", self.each(|runs| runs.count(|run| Some(run.ok as f64)))));
+        rows.push(("Availability", self.each(|runs| runs.spread(availability, percent, " %"))));
+        rows
+    }
+
+    /// Apart from "Valid", a row appears only if it applies to some run.
+    fn verdict_rows(&self) -> Vec<Row> {
         let mut rows = vec![("Valid", self.each(|runs| runs.share(SeedOutcome::is_valid)))];
         for (label, verdict) in [("Unknown", Some(Verdict::Unknown)), ("Without verdict", None)] {
             if self.pairs.iter().flatten().any(|outcome| outcome.verdict == verdict) {
                 rows.push((label, self.each(|runs| runs.share(|run| run.verdict == verdict))));
             }
         }
-        let is_rarely_served = |run: &SeedOutcome| {
-            run.findings.iter().any(|name| name == Finding::RARELY_SERVED.name())
-        };
         if self.pairs.iter().flatten().any(is_rarely_served) {
             rows.push(("Rarely served", self.each(|runs| runs.share(is_rarely_served))));
         }
-        let per_op = SeedOutcome::typical_msgs_per_op;
-        let messages = self.each(|runs| runs.spread(per_op, |number| format!("{number:.2}"), ""));
-        if self.has_values() {
-            let converged = |run: &SeedOutcome| run.converged_millis.is_some();
-            rows.extend([
-                ("Lost", self.each(|runs| runs.lost())),
-                ("Converged", self.each(|runs| runs.share(converged))),
-                ("Time to converge", self.each(|runs| runs.millis(|run| run.converged_millis))),
-                (
-                    "Stable latency p50",
-                    self.each(|runs| runs.millis(|run| run.stable_median_millis)),
-                ),
-                ("Stable latency max", self.each(|runs| runs.millis(|run| run.stable_max_millis))),
-            ]);
-        }
-        rows.push(("Messages per op", messages));
-        if self.has_logs() {
-            let per_log = self.each(|runs| runs.spread(|run| run.msgs_per_log, whole, ""));
-            rows.push(("Messages per log", per_log));
-        }
-        if self.has_failed_comparisons() {
-            let failed = |run: &SeedOutcome| Some(run.failed_comparisons as f64);
-            rows.push(("Failed cas requests", self.each(|runs| runs.spread(failed, whole, ""))));
-        }
-        let ok = |run: &SeedOutcome| Some(run.ok as f64);
-        rows.extend([
-            ("Operations ok", self.each(|runs| runs.spread(ok, whole, ""))),
-            ("Availability", self.each(|runs| runs.spread(availability, percent, " %"))),
-        ]);
         rows
     }
 
+    /// The rows for a workload that replicates values, like broadcast.
+    fn value_rows(&self) -> [Row; 5] {
+        [
+            ("Lost", self.each(|runs| runs.lost())),
+            ("Converged", self.each(|runs| runs.share(|run| run.converged_millis.is_some()))),
+            ("Time to converge", self.each(|runs| runs.millis(|run| run.converged_millis))),
+            ("Stable latency p50", self.each(|runs| runs.millis(|run| run.stable_median_millis))),
+            ("Stable latency max", self.each(|runs| runs.millis(|run| run.stable_max_millis))),
+        ]
+    }
+
+    fn cost_rows(&self) -> Vec<Row> {
+        let per_op =
+            self.each(|runs| runs.spread(SeedOutcome::typical_msgs_per_op, two_decimals, ""));
+        let mut rows = vec![("Messages per op", per_op)];
+        if self.has_logs() {
+            rows.push(("Messages per log", self.each(|runs| runs.count(|run| run.msgs_per_log))));
+        }
+        if self.has_failed_comparisons() {
+            let failed = self.each(|runs| runs.count(|run| Some(run.failed_comparisons as f64)));
+            rows.push(("Failed cas requests", failed));
+        }
+        rows
+    }
+
+    /// Computes a cell for each of the two stages.
     fn each(&self, cell: impl Fn(&Runs) -> String) -> [String; 2] {
         [0, 1].map(|index| cell(&Runs(self.pairs.iter().map(|pair| &pair[index]).collect())))
     }
@@ -210,6 +218,10 @@ impl Runs<'_> {
         format!("{median}{unit}{range}")
     }
 
+    fn count(&self, number: impl Fn(&SeedOutcome) -> Option<f64>) -> String {
+        self.spread(number, whole, "")
+    }
+
     fn millis(&self, number: impl Fn(&SeedOutcome) -> Option<u64>) -> String {
         let number = |run: &SeedOutcome| number(run).map(|millis| millis as f64);
         self.spread(number, whole, " ms")
@@ -219,6 +231,14 @@ impl Runs<'_> {
 /// The fraction of a run's operations that succeeded; none if there was no operation.
 fn availability(run: &SeedOutcome) -> Option<f64> {
     (run.operations > 0).then(|| run.ok as f64 / run.operations as f64)
+}
+
+fn is_rarely_served(run: &SeedOutcome) -> bool {
+    run.findings.iter().any(|name| name == Finding::RARELY_SERVED.name())
+}
+
+fn two_decimals(number: f64) -> String {
+    format!("{number:.2}")
 }
 
 fn whole(number: f64) -> String {

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, channel};
+use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 use std::time::Duration;
 
@@ -78,38 +78,24 @@ impl SeedOutcome {
 
     fn of(seed: u64, options: &Options, recording: &Recording, results: &Results) -> SeedOutcome {
         let missed = results.targets.iter().filter(|target| target.verdict() != Verdict::Valid);
-        let values = results.workload.values();
-        let latencies = values.and_then(|values| values.set_full.stable_latencies);
-        // In a directed race, the latency would only measure the race's own partition.
-        let latencies = latencies.filter(|_| !options.is_directed_race());
         let outages = outages(&recording.history);
-        let injected = || outages.iter().filter(|outage| !outage.is_destruction());
-        let count = |kind| injected().filter(|outage| outage.kind == kind).count();
+        let kills = count_injected(&outages, OutageKind::Killed);
+
+        let mut findings = findings_for_sweep(options, results);
+        if kills > 0 && has_untried_restarts(seed, options, recording, results) {
+            findings.push(UNTRIED_RESTARTS);
+        }
+
+        let values = results.workload.values();
         let converged = values.and_then(|values| converged(recording, &outages, values));
-        let (messages, logs) = (&results.net.traffic, results.workload.logs());
-        let mut findings: Vec<_> =
-            results.findings().into_iter().map(|finding| finding.0).collect();
-        // A small race doesn't have the challenge's load and faults, so it can't show how often the cluster serves.
-        if results.has_few_operations()
-            || (options.is_small_race() && results.verdict == Verdict::Valid)
-        {
-            findings.retain(|name| *name != Finding::RARELY_SERVED.name());
-            findings.push(FEW_OPERATIONS);
-        }
-        let is_valid_race = options.is_directed_race() && results.verdict == Verdict::Valid;
-        findings.extend(is_valid_race.then_some(DIRECTED_RACE));
-        if options.scenario.is_some() && findings.contains(&Finding::VACUOUS.name()) {
-            findings.push(VACUOUS_SCENARIO);
-        }
-        if count(OutageKind::Killed) > 0 && options.scenario.is_none() {
-            let run = FinishedRun {
-                info: RunInfo::new(options, seed, recording, results.verdict.into()),
-                history: Cow::Borrowed(&recording.history),
-                results: Some(results.clone()),
-                journal: KeptJournal::InMemory("".into()),
-            };
-            findings.extend(untried_restarts(&run).map(|_| UNTRIED_RESTARTS));
-        }
+        // In a directed race, the latency would only measure the race's own partition.
+        let latencies = match values {
+            Some(values) if !options.is_directed_race() => values.set_full.stable_latencies,
+            _ => None,
+        };
+
+        let messages = &results.net.traffic;
+        let logs = results.workload.logs();
         SeedOutcome {
             seed,
             verdict: Some(results.verdict),
@@ -134,8 +120,8 @@ impl SeedOutcome {
                 .iter()
                 .map(|cut| PartitionOutcome::of(cut, recording))
                 .collect(),
-            kills: count(OutageKind::Killed),
-            pauses: count(OutageKind::Paused),
+            kills,
+            pauses: count_injected(&outages, OutageKind::Paused),
             slept: Duration::ZERO,
         }
     }
@@ -149,6 +135,49 @@ impl SeedOutcome {
             ..SeedOutcome::default()
         }
     }
+}
+
+/// The names of a run's findings, plus the marks that tell a sweep how to count the run.
+fn findings_for_sweep(options: &Options, results: &Results) -> Vec<&'static str> {
+    let is_valid = results.verdict == Verdict::Valid;
+    let mut findings: Vec<_> = results.findings().into_iter().map(|finding| finding.0).collect();
+
+    // A small race doesn't have the challenge's load and faults, so it can't show how often the cluster serves.
+    if results.has_few_operations() || (options.is_small_race() && is_valid) {
+        findings.retain(|name| *name != Finding::RARELY_SERVED.name());
+        findings.push(FEW_OPERATIONS);
+    }
+    if options.is_directed_race() && is_valid {
+        findings.push(DIRECTED_RACE);
+    }
+    if options.scenario.is_some() && findings.contains(&Finding::VACUOUS.name()) {
+        findings.push(VACUOUS_SCENARIO);
+    }
+    findings
+}
+
+/// Counts the outages of this `kind`. The destruction of a removed node is not a fault.
+fn count_injected(outages: &[Outage], kind: OutageKind) -> usize {
+    outages.iter().filter(|outage| outage.kind == kind && !outage.is_destruction()).count()
+}
+
+/// Whether none of a seed's kills could have revealed lost state. A scenario's kills are its author's choice.
+fn has_untried_restarts(
+    seed: u64,
+    options: &Options,
+    recording: &Recording,
+    results: &Results,
+) -> bool {
+    if options.scenario.is_some() {
+        return false;
+    }
+    let run = FinishedRun {
+        info: RunInfo::new(options, seed, recording, results.verdict.into()),
+        history: Cow::Borrowed(&recording.history),
+        results: Some(results.clone()),
+        journal: KeptJournal::InMemory("".into()),
+    };
+    untried_restarts(&run).is_some()
 }
 
 impl PartitionOutcome {
@@ -256,6 +285,49 @@ fn judge_processes(
     }
 }
 
+/// One of a sweep's threads. It judges one seed after another.
+struct Worker {
+    nodes: Nodes,
+    options: Options,
+    /// The seeds that no worker has started yet.
+    seeds: Arc<Mutex<Range<u64>>>,
+    outcomes: Sender<SeedOutcome>,
+    first_failure: FirstFailure,
+    /// `None` if this worker continues even while a failing run is being shrunk.
+    throttle: Option<Throttle>,
+}
+
+impl Worker {
+    /// Returns when no seed is left, or the sweep has been cancelled or dropped.
+    fn run(self) {
+        loop {
+            if let Some(throttle) = &self.throttle {
+                throttle.wait(|| !self.seeds.lock().is_empty());
+            }
+            let Some(seed) = self.seeds.lock().next() else { return };
+            let Some(outcome) = self.judge(seed) else { return };
+            if self.outcomes.send(outcome).is_err() {
+                return;
+            }
+        }
+    }
+
+    /// Returns `None` if the run was cancelled.
+    fn judge(&self, seed: u64) -> Option<SeedOutcome> {
+        let judged = catch_panic(|| match &self.nodes {
+            Nodes::Simulated(program) => Some(judge_seed(program, &self.options, seed)),
+            Nodes::Processes(pool) => {
+                judge_processes(pool, &self.options, seed, &self.first_failure)
+            }
+        });
+        // A custom workload can panic. Without an outcome, the sweep would stop early and look successful.
+        judged.unwrap_or_else(|panic| {
+            let error = Error::Asked(format!("the run panicked: {}", panic.message));
+            Some(SeedOutcome::without_verdict(seed, &error))
+        })
+    }
+}
+
 /// A sweep that runs in the background. Dropping it stops new runs from starting, and waits for real processes to exit.
 pub struct Sweep {
     outcomes: Receiver<SeedOutcome>,
@@ -293,42 +365,36 @@ impl Sweep {
                 format!("there are no seeds from {} onwards: use a smaller --seed", seeds.start);
             return Err(Error::Asked(none));
         }
-        let (nodes, (sender, outcomes)) = (nodes.scope(), channel());
-        let (first_failure, throttle) = Default::default();
-        let sweep = Sweep { outcomes, pool: nodes.pool().cloned(), first_failure, throttle };
+
+        let nodes = nodes.scope();
         let jobs = jobs.unwrap_or(usize::MAX);
-        nodes.pool().inspect(|pool| pool.limit(jobs));
+        if let Some(pool) = nodes.pool() {
+            pool.limit(jobs);
+        }
         let threads = seeds.clone().take(nodes.parallelism().min(jobs)).count();
         let unthrottled = nodes.parallelism_while_shrinking().min(jobs - 1);
+
+        let (sender, outcomes) = channel();
+        let sweep = Sweep {
+            outcomes,
+            pool: nodes.pool().cloned(),
+            first_failure: FirstFailure::default(),
+            throttle: Throttle::default(),
+        };
         let seeds = Arc::new(Mutex::new(seeds));
         for index in 0..threads {
-            let (nodes, options) = (nodes.clone(), options.clone());
-            let (seeds, sender) = (seeds.clone(), sender.clone());
-            let (first_failure, throttle) = (sweep.first_failure(), sweep.throttle());
-            let thread = thread::Builder::new().name("sweep".into()).spawn(move || {
-                loop {
-                    if index >= unthrottled {
-                        throttle.wait(|| !seeds.lock().is_empty());
-                    }
-                    let Some(seed) = seeds.lock().next() else { return };
-                    let judge = || match &nodes {
-                        Nodes::Simulated(program) => Some(judge_seed(program, &options, seed)),
-                        Nodes::Processes(pool) => {
-                            judge_processes(pool, &options, seed, &first_failure)
-                        }
-                    };
-                    // A custom workload can panic. Without an outcome, the sweep would stop early and look successful.
-                    let outcome = catch_panic(judge).unwrap_or_else(|panic| {
-                        let error = Error::Asked(format!("the run panicked: {}", panic.message));
-                        Some(SeedOutcome::without_verdict(seed, &error))
-                    });
-                    if outcome.is_none_or(|outcome| sender.send(outcome).is_err()) {
-                        return;
-                    }
-                }
-            });
-            let failed = |source| Error::System { doing: "start a sweep".into(), source };
-            thread.map_err(failed)?;
+            let worker = Worker {
+                nodes: nodes.clone(),
+                options: options.clone(),
+                seeds: seeds.clone(),
+                outcomes: sender.clone(),
+                first_failure: sweep.first_failure(),
+                throttle: if index < unthrottled { None } else { Some(sweep.throttle()) },
+            };
+            thread::Builder::new()
+                .name("sweep".into())
+                .spawn(move || worker.run())
+                .map_err(|source| Error::System { doing: "start a sweep".into(), source })?;
         }
         Ok(sweep)
     }

@@ -1,11 +1,10 @@
 //! The `sweep` command runs many seeds and prints a summary. The workbench and each stage's `simulate` example use it.
 
+mod collector;
 mod example;
 
 use std::fs;
-use std::io::{self, Write};
 use std::ops::Range;
-use std::time::Duration;
 
 use clap::Args;
 use runner::cluster::program::NodeCommand;
@@ -16,8 +15,9 @@ use world::error::Error;
 use world::numbers::whole;
 use world::text::{counted, wrap};
 
+use self::collector::Collector;
 use self::example::SweepExample;
-use super::background::{Interrupt, POLL};
+use super::background::Interrupt;
 use super::jobs::Jobs;
 use super::own_stdout::OwnStdout;
 use super::single_run::conclude::draw_page;
@@ -25,7 +25,6 @@ use super::single_run::series::NoTestCount;
 use super::status_line::StatusLine;
 use crate::options::Options;
 use crate::output::rows::Rows;
-use crate::output::seed_outcome::SeedOutcome;
 use crate::output::sweep_info::SweepInfo;
 use crate::output::tally::Tally;
 use crate::report::index::update_index;
@@ -35,13 +34,10 @@ use crate::simulation::check_server;
 use crate::simulation::warnings::{clock_hint, real_clock_hint, remark_on_service_call, warnings};
 use crate::store::Store;
 use crate::store::size::print_hint;
-use crate::sweep::{Next, Nodes, Sweep};
+use crate::sweep::{Nodes, Sweep};
 
 /// After Ctrl-C, skip the report if the sweep has more runs than this. Smaller reports render in well under a second.
 const MAX_QUICKLY_RENDERED_RUNS: u64 = 10_000;
-
-/// A sweep that lasts longer than this prints its smallest failing run early, without waiting for the summary.
-const LONG_SWEEP: Duration = Duration::from_secs(2);
 
 /// Simulates many runs on all cores, and prints a summary
 #[derive(Args)]
@@ -106,7 +102,9 @@ pub(super) fn sweep(
     let sweep = Sweep::of_nodes(nodes, options, seeds.clone(), limits.jobs.limit())?;
     let store = Store::create_sweep(&options.store)?;
     let mut example = SweepExample::new(nodes, node, options, &store);
-    let tally = tally(nodes, sweep, &seeds, limits, &store, &mut example, &mut interrupt)?;
+    let collector = Collector::new(nodes, &seeds, limits.fail_fast, &store, &mut example)?;
+    let tally = collector.collect(sweep, &mut interrupt)?;
+
     let (valid, other) = tally.counts();
     let judged = valid + other;
     if judged == 0 && interrupt.is_requested() {
@@ -226,87 +224,4 @@ pub(super) fn check_determinism(
     status.set(format!("checking that seed {seed} is deterministic"));
     let (program, options) = (program.clone(), options.clone());
     interrupt.run(move || caveats(&program, &options, seed)).unwrap_or_default()
-}
-
-/// Writes each outcome to `runs.jsonl` and adds it to the tally. Also passes outcomes to `example`, which picks one
-/// failure to shrink. After Ctrl-C, returns without waiting for the runs in progress.
-fn tally(
-    nodes: &Nodes,
-    sweep: Sweep,
-    seeds: &Range<u64>,
-    limits: &SweepLimits,
-    store: &Store,
-    example: &mut SweepExample,
-    interrupt: &mut Interrupt,
-) -> Result<Tally, Error> {
-    let failed = || Error::path("write", store.path().join("runs.jsonl"));
-    let mut runs = store.stream("runs.jsonl")?;
-    let (count, start) = (seeds.end - seeds.start, Instant::now());
-    // Runs of real processes end in bursts, so show no estimate of the remaining time for them.
-    let status = StatusLine::counting(count, nodes.pool().is_none());
-    let mut tally = Tally::default();
-    let mut keep = |outcome: SeedOutcome, tally: &mut Tally| {
-        let line = serde_json::to_string(&outcome).map_err(io::Error::from);
-        line.and_then(|line| writeln!(runs, "{line}")).map_err(failed())?;
-        tally.add(outcome);
-        Ok::<_, Error>(())
-    };
-    let (first_failure, throttle) = (sweep.first_failure(), sweep.throttle());
-    let mut sweep = sweep.in_order(seeds.start);
-    let mut is_smallest_due = false;
-    while !tally.says_enough() {
-        if interrupt.is_requested() {
-            sweep.interrupt().try_for_each(|outcome| keep(outcome, &mut tally))?;
-            break;
-        }
-        let next = sweep.next(POLL);
-        // With real processes, report a failure as soon as it occurs. Simulated failures are reported below instead, in
-        // seed order, so that the output is deterministic.
-        if let Some((outcome, run)) = first_failure.take() {
-            example.offer(&outcome, Some(run), &status)?;
-        }
-        match next {
-            Next::Outcome(outcome) => {
-                if nodes.pool().is_none() {
-                    example.offer(&outcome, None, &status)?;
-                }
-                keep(outcome, &mut tally)?;
-            }
-            Next::NotYet => {}
-            Next::End => break,
-        }
-        if limits.fail_fast && example.failure().is_some() {
-            // With real processes, the failure may not be in the tally yet, because outcomes are tallied in seed order.
-            let is_waiting = nodes.pool().is_some() && sweep.waiting().any(SeedOutcome::has_failed);
-            if is_waiting {
-                sweep.interrupt().try_for_each(|outcome| keep(outcome, &mut tally))?;
-                break;
-            } else if tally.counts().1 > 0 {
-                break;
-            }
-        }
-        is_smallest_due |= example.poll(interrupt);
-        if let Some(rows) =
-            example.rows().filter(|_| is_smallest_due && start.elapsed() > LONG_SWEEP)
-        {
-            status.suspend(|| print_stderr(&format!("\n{rows}")));
-            is_smallest_due = false;
-        }
-
-        let (mut valid, mut other) = tally.counts();
-        let shrinking = example.progress();
-        throttle.set(shrinking.is_some());
-        let mut details = shrinking.map(|progress| format!("; {progress}")).unwrap_or_default();
-        if let Some(pool) = nodes.pool() {
-            // Outcomes are tallied in seed order. Also count the finished runs that are still waiting for their turn.
-            valid += sweep.waiting().filter(|outcome| outcome.is_valid()).count() as u64;
-            other += sweep.waiting().filter(|outcome| !outcome.is_valid()).count() as u64;
-            details.insert_str(0, &format!(", {} running", pool.running()));
-        }
-        status.set_position(valid + other);
-        status.set(format!("{} of {count} seeds, {other} not valid{details}", valid + other));
-    }
-    runs.flush().map_err(failed())?;
-    store.complete("runs.jsonl")?;
-    Ok(tally)
 }
