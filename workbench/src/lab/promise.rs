@@ -19,14 +19,17 @@ pub fn promise(options: &Options, run: &FinishedRun) -> String {
     if let Some(conflict) = run.history.conflict() {
         return ConflictWords::of(conflict).guarantee + ".";
     }
-    let (workload, optional) = (workload_guarantee(options), optional_guarantees(options, run));
+
+    let optional = optional_guarantees(options, run);
     let Some(FailureKind::Found(finding)) = run.results.as_ref().and_then(FailureKind::of) else {
-        let optional = optional.into_iter().map(|(_, sentence)| sentence);
-        let sentences = [workload].into_iter().chain(optional);
-        return sentences.collect::<Vec<_>>().join(". ") + ".";
+        let mut sentences = vec![workload_guarantee(options)];
+        sentences.extend(optional.into_iter().map(|guarantee| guarantee.sentence));
+        return sentences.join(". ") + ".";
     };
-    let broken = match optional.into_iter().find(|(findings, _)| findings.contains(&finding.0)) {
-        Some((_, sentence)) => sentence,
+
+    let broken = optional.into_iter().find(|guarantee| guarantee.findings.contains(&finding.0));
+    let sentence = match broken {
+        Some(guarantee) => guarantee.sentence,
         None => match finding {
             Finding::NEVER_OK => "Each kind of operation succeeds at least once".to_owned(),
             Finding::NOT_SERVING => "After the faults, the nodes serve clients".to_owned(),
@@ -34,10 +37,10 @@ pub fn promise(options: &Options, run: &FinishedRun) -> String {
             Finding::FAILURES => "Enough requests succeed".to_owned(),
             Finding::MISSED_TARGETS => "The run meets its performance targets".to_owned(),
             Finding("altered-reply") => "Each reply matches its request".to_owned(),
-            _ => workload,
+            _ => workload_guarantee(options),
         },
     };
-    broken + "."
+    sentence + "."
 }
 
 fn workload_guarantee(options: &Options) -> String {
@@ -56,56 +59,88 @@ fn workload_guarantee(options: &Options) -> String {
     value.and_then(|value| value.get_help().map(ToString::to_string)).unwrap_or_default()
 }
 
-/// The extra guarantees that this run must meet. Each description is paired with the findings that violate it.
-fn optional_guarantees(
-    options: &Options,
-    run: &FinishedRun,
-) -> Vec<(&'static [&'static str], String)> {
-    let (workload, flags) = (options.workload(), &options.workload_options);
-    let takes = |flag| workload.flags().contains(&flag);
-    let mut guarantees: Vec<(&[&str], String)> = vec![];
-    if let Some(millis) = flags.max_staleness.filter(|_| takes("max-staleness")) {
+/// A guarantee that a flag adds to the workload's.
+struct Guarantee {
+    /// The names of the findings that violate it.
+    findings: &'static [&'static str],
+    sentence: String,
+}
+
+impl Guarantee {
+    fn new(findings: &'static [&'static str], sentence: impl Into<String>) -> Guarantee {
+        Guarantee { findings, sentence: sentence.into() }
+    }
+}
+
+/// The extra guarantees that this run must meet.
+fn optional_guarantees(options: &Options, run: &FinishedRun) -> Vec<Guarantee> {
+    let mut guarantees = data_guarantees(options);
+    guarantees.extend(progress_guarantees(options, run));
+    guarantees.extend(steady_state_guarantees(options));
+    guarantees
+}
+
+/// The guarantees of the workload's own flags. A flag that the workload doesn't take has no effect.
+fn data_guarantees(options: &Options) -> Vec<Guarantee> {
+    let flags = &options.workload_options;
+    let taken = options.workload().flags();
+    let mut guarantees = vec![];
+    if let Some(millis) = flags.max_staleness
+        && taken.contains(&"max-staleness")
+    {
         let sentence = format!(
             "A written key has a value at every node within {millis} ms, excluding partitions"
         );
-        guarantees.push((&["missing-write"], sentence));
+        guarantees.push(Guarantee::new(&["missing-write"], sentence));
     }
-    if flags.final_reads && takes("final-reads") {
+    if flags.final_reads && taken.contains(&"final-reads") {
         let sentence = "All nodes eventually agree, and no acknowledged write is lost";
-        guarantees.push((&["diverged", "lost-write"], sentence.into()));
+        guarantees.push(Guarantee::new(&["diverged", "lost-write"], sentence));
     }
-    if flags.committed_offsets && takes("committed-offsets") {
+    if flags.committed_offsets && taken.contains(&"committed-offsets") {
         let sentence = "Committed offsets are remembered";
-        guarantees.push((&["forgotten-commit", "made-up-commit"], sentence.into()));
+        guarantees.push(Guarantee::new(&["forgotten-commit", "made-up-commit"], sentence));
     }
+    guarantees
+}
+
+fn progress_guarantees(options: &Options, run: &FinishedRun) -> Vec<Guarantee> {
+    let mut guarantees = vec![];
     if options.availability == Some(Availability::Total) || options.targets.max_failures == Some(0)
     {
         let which = if options.targets.excuse_outages { " to a running node" } else { "" };
-        guarantees.push((&[Finding::FAILURES.0], format!("Every request{which} succeeds")));
+        let sentence = format!("Every request{which} succeeds");
+        guarantees.push(Guarantee::new(&[Finding::FAILURES.0], sentence));
     }
     if let Some(limit) = options.added().liveness {
-        let seconds = limit.as_secs_f64();
-        let sentence = match options.added().probe_one_node {
-            true => "After the faults, no node fails every request".to_owned(),
-            false => format!("After the faults, a connected majority answers within {seconds} s"),
+        let sentence = if options.added().probe_one_node {
+            "After the faults, no node fails every request".to_owned()
+        } else {
+            let seconds = limit.as_secs_f64();
+            format!("After the faults, a connected majority answers within {seconds} s")
         };
-        guarantees.push((&[Finding::NO_PROGRESS.0], sentence));
+        guarantees.push(Guarantee::new(&[Finding::NO_PROGRESS.0], sentence));
     }
     if MembershipHistory::of(&run.history).is_some() {
         let sentence = "After the faults, a change of the members is acknowledged";
-        guarantees.push((&[Finding::STALLED_RECONFIGURATION.0], sentence.into()));
+        guarantees.push(Guarantee::new(&[Finding::STALLED_RECONFIGURATION.0], sentence));
     }
+    guarantees
+}
+
+fn steady_state_guarantees(options: &Options) -> Vec<Guarantee> {
+    let mut guarantees = vec![];
     if let Some(bytes) = options.added().max_disk_overhead {
         let sentence = format!("A disk holds at most twice the data and {bytes} bytes");
-        guarantees.push((&[Finding::DISK_OVERHEAD.0], sentence));
+        guarantees.push(Guarantee::new(&[Finding::DISK_OVERHEAD.0], sentence));
     }
     if options.added().write_free_reads {
-        guarantees.push((&[Finding::WRITES_ON_READ.0], "Reads need no disk writes".into()));
+        guarantees.push(Guarantee::new(&[Finding::WRITES_ON_READ.0], "Reads need no disk writes"));
     }
     if let Some(millis) = options.added().max_downtime {
         let sentence =
             format!("A minority with faulty links causes at most {millis} ms of downtime");
-        guarantees.push((&[Finding::DOWNTIME.0], sentence));
+        guarantees.push(Guarantee::new(&[Finding::DOWNTIME.0], sentence));
     }
     guarantees
 }

@@ -201,56 +201,104 @@ enum Awaited {
 impl PanicSearch {
     /// Reads the next line. Returns the message of the panic or exception that this line completes, if any.
     pub(crate) fn read(&mut self, line: &str) -> Option<String> {
-        // Strip the indentation, and the border that Python prints beside an exception group.
-        let text = line.trim_start_matches([' ', '|', '+']);
-        let indent = line.len() - text.len();
-        if text.is_empty() {
+        let line = LogLine::new(line);
+        if line.text.is_empty() {
             return None;
         }
+
         let previous = self.previous.take();
-        match self.awaited.take() {
-            Some(Awaited::Message(location)) => return Some(format!("{location} {text}")),
-            // A kill or a crash can cut a report short.
-            Some(Awaited::Race(_)) if is_whole_report(line) => return Some(text.to_owned()),
-            Some(Awaited::Race(mut report)) => {
-                let summary = report.read(line);
-                self.awaited = summary.is_none().then_some(Awaited::Race(report));
-                return summary;
-            }
-            Some(Awaited::NextLine) => return Some(text.to_owned()),
-            Some(Awaited::Exception(limit)) if indent <= limit && is_exception(text) => {
-                return (!std::mem::take(&mut self.is_chained)).then(|| text.to_owned());
-            }
-            traceback @ Some(Awaited::Exception(_)) => {
-                self.awaited = traceback;
-                return None;
-            }
-            None => {}
+        if let Some(awaited) = self.awaited.take() {
+            return self.continue_report(awaited, &line);
         }
-        if text.contains(" panicked at ") && text.ends_with(':') {
-            self.awaited = Some(Awaited::Message(text.to_owned()));
-        } else if text == DATA_RACE {
-            self.awaited = Some(Awaited::Race(RaceReport::default()));
-        } else if text.ends_with("Traceback (most recent call last):") {
-            self.awaited = Some(Awaited::Exception(indent));
-        } else if indent > 0 && is_python_frame(text) {
-            // A frame also starts a traceback, because the `Traceback` line may have been cut off.
-            self.awaited = Some(Awaited::Exception(indent - 1));
-        } else if text.contains(" terminated with exception") {
-            self.awaited = Some(Awaited::NextLine);
-        } else if text.ends_with(" exception occurred:") || text.ends_with(" following exception:")
-        {
+        self.awaited = Awaited::after(&line);
+        if self.awaited.is_some() {
+            return None;
+        }
+        self.read_other_line(&line, previous)
+    }
+
+    /// Reads a line in the middle of a multi-line report. Returns the message if the report ends here.
+    fn continue_report(&mut self, awaited: Awaited, line: &LogLine) -> Option<String> {
+        let LogLine { whole, text, indent } = *line;
+        match awaited {
+            Awaited::Message(location) => Some(format!("{location} {text}")),
+            Awaited::NextLine => Some(text.to_owned()),
+            // A kill or a crash can cut a report short.
+            Awaited::Race(_) if is_whole_report(whole) => Some(text.to_owned()),
+            Awaited::Race(mut report) => {
+                let summary = report.read(whole);
+                if summary.is_none() {
+                    self.awaited = Some(Awaited::Race(report));
+                }
+                summary
+            }
+            Awaited::Exception(limit) if indent <= limit && is_exception(text) => {
+                let is_chained = std::mem::take(&mut self.is_chained);
+                if is_chained { None } else { Some(text.to_owned()) }
+            }
+            Awaited::Exception(_) => {
+                self.awaited = Some(awaited);
+                None
+            }
+        }
+    }
+
+    /// Reads a line that neither starts nor continues a multi-line report. It may be a report by itself, or a stack
+    /// trace which shows that the `previous` line was an error message.
+    fn read_other_line(&mut self, line: &LogLine, previous: Option<String>) -> Option<String> {
+        let LogLine { whole, text, indent } = *line;
+        if text.ends_with(" exception occurred:") || text.ends_with(" following exception:") {
             self.is_chained = true;
-        } else if text.contains(" panicked at ") || is_whole_report(line) {
+            return None;
+        }
+        if text.contains(" panicked at ") || is_whole_report(whole) {
             return Some(text.to_owned());
-        } else if indent > 0 && is_frame(text) {
+        }
+        if indent > 0 && is_frame(text) {
             return previous;
-        } else if text.starts_with("goroutine ") && text.ends_with("[running]:") {
+        }
+        if text.starts_with("goroutine ") && text.ends_with("[running]:") {
             return previous.filter(|line| line.to_lowercase().contains("panic"));
-        } else if indent == 0 && !text.starts_with("Caused by: ") {
+        }
+        if indent == 0 && !text.starts_with("Caused by: ") {
             self.previous = Some(text.to_owned());
         }
         None
+    }
+}
+
+struct LogLine<'a> {
+    whole: &'a str,
+    /// The line without its indentation, and without the border that Python prints beside an exception group.
+    text: &'a str,
+    indent: usize,
+}
+
+impl LogLine<'_> {
+    fn new(whole: &str) -> LogLine<'_> {
+        let text = whole.trim_start_matches([' ', '|', '+']);
+        LogLine { whole, text, indent: whole.len() - text.len() }
+    }
+}
+
+impl Awaited {
+    /// What must follow `line`, if it starts a multi-line report.
+    fn after(line: &LogLine) -> Option<Awaited> {
+        let LogLine { text, indent, .. } = *line;
+        if text.contains(" panicked at ") && text.ends_with(':') {
+            Some(Awaited::Message(text.to_owned()))
+        } else if text == DATA_RACE {
+            Some(Awaited::Race(RaceReport::default()))
+        } else if text.ends_with("Traceback (most recent call last):") {
+            Some(Awaited::Exception(indent))
+        } else if indent > 0 && is_python_frame(text) {
+            // A frame also starts a traceback, because the `Traceback` line may have been cut off.
+            Some(Awaited::Exception(indent - 1))
+        } else if text.contains(" terminated with exception") {
+            Some(Awaited::NextLine)
+        } else {
+            None
+        }
     }
 }
 

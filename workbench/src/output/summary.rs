@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use world::checker::{Availability, AvailabilityResults, Failures, Verdict};
+use world::checker::{Availability, AvailabilityResults, Counts, Failures, Verdict};
 use world::compact::SortCompact;
 use world::record::history::{Failure, History, Value, with_reason};
 use world::record::holds;
@@ -108,6 +108,21 @@ pub fn panic_entry(panics: &[String]) -> String {
     summary.0.to_string()
 }
 
+/// Whether the run failed with every request timed out, and no node wrote anything, although some were running.
+fn is_completely_silent(results: &Results) -> bool {
+    let operations = results.stats.total.count();
+    let timeouts = results.stats.failures.get(&Failure::Timeout.name());
+    let have_all_timed_out = timeouts.is_some_and(|timeouts| timeouts.count == operations);
+    let has_reached_running_node = operations > results.stats.unreachable.count();
+    let has_output = results.net.traffic.servers.messages > 0
+        || !results.unexpected_replies.is_empty()
+        || !results.invalid_output.is_empty();
+    results.verdict != Verdict::Valid
+        && have_all_timed_out
+        && has_reached_running_node
+        && !has_output
+}
+
 #[derive(Default)]
 struct Summary(Rows);
 
@@ -133,46 +148,19 @@ impl Summary {
 
     fn operations(&mut self, results: &Results) {
         let total = &results.stats.total;
-        let (ok, fail, info) = (total.ok, total.fail, total.info);
-        let counts = format!("{}: {ok} ok, {fail} fail, {info} info", total.count());
-        self.line("Operations", counts);
-        let mut reasons: Vec<_> = results.stats.failures.iter().collect();
-        reasons.sort_compact_by_key(|(_, failures)| std::cmp::Reverse(failures.count));
-        if !reasons.is_empty() {
-            let reasons = reasons.into_iter().map(|(reason, Failures { count, text })| {
-                format!("{} ({count})", with_reason(reason, &cut(text, MAX_ERROR_CHARS)))
-            });
-            self.line("", format!("not ok: {}", listed(reasons)));
-        }
-        let unreachable = &results.stats.unreachable;
-        if let count @ 1.. = unreachable.count() {
-            let excuse = match (unreachable.is_excused, results.availability.verdict) {
-                (true, _) => ", which is excused",
-                (false, Verdict::Invalid) => ": see --excuse-outages",
-                (false, _) => "",
-            };
-            self.line(
-                "",
-                format!(
-                    "{count} of them came during or just after an outage of their node{excuse}"
-                ),
-            );
-        }
-        let unanswered = results.stats.failures.get(&Failure::Timeout.name());
-        // If no node has sent any message, suggest that the nodes may not be flushing their output.
-        if total.count() > unreachable.count()
-            && results.verdict != Verdict::Valid
-            && results.net.traffic.servers.messages == 0
-            && results.unexpected_replies.is_empty()
-            && results.invalid_output.is_empty()
-            && unanswered.is_some_and(|unanswered| unanswered.count == total.count())
-        {
+        let Counts { ok, fail, info } = total;
+        self.line("Operations", format!("{}: {ok} ok, {fail} fail, {info} info", total.count()));
+        self.failure_reasons(results);
+        self.failures_in_outages(results);
+
+        if is_completely_silent(results) {
             let words = "no node replied to any request: do the nodes flush their output, and end each \
                          message with a newline?";
             self.line("", words);
             let words = "does a handler loop forever or, in a simulation, wait for a thread?";
             self.line("", words);
         }
+
         for f in &results.stats.never_ok {
             let so = match results.stats.verdict {
                 Verdict::Unknown => "so the run says nothing about that operation",
@@ -180,6 +168,36 @@ impl Summary {
             };
             self.line("", format!("no {}, {so}", never_ok(results, f)));
         }
+    }
+
+    /// Lists why operations failed, the most frequent reason first.
+    fn failure_reasons(&mut self, results: &Results) {
+        let mut reasons: Vec<_> = results.stats.failures.iter().collect();
+        if reasons.is_empty() {
+            return;
+        }
+        reasons.sort_compact_by_key(|(_, failures)| std::cmp::Reverse(failures.count));
+        let reasons = reasons.into_iter().map(|(reason, Failures { count, text })| {
+            format!("{} ({count})", with_reason(reason, &cut(text, MAX_ERROR_CHARS)))
+        });
+        self.line("", format!("not ok: {}", listed(reasons)));
+    }
+
+    fn failures_in_outages(&mut self, results: &Results) {
+        let unreachable = &results.stats.unreachable;
+        let count = unreachable.count();
+        if count == 0 {
+            return;
+        }
+        let excuse = if unreachable.is_excused {
+            ", which is excused"
+        } else if results.availability.verdict == Verdict::Invalid {
+            ": see --excuse-outages"
+        } else {
+            ""
+        };
+        let words = format!("{count} of them came during or just after an outage of their node");
+        self.line("", words + excuse);
     }
 
     fn messages(&mut self, results: &Results) {
