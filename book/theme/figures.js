@@ -100,8 +100,8 @@
     function replay(mark) {
         const quotation = take(mark);
         const label = quotation.querySelector('p').textContent.replace('Replay. ', '');
-        const options = Object.fromEntries([...mark.data.matchAll(/(at|clock)=(\S+)/g)].map(found => found.slice(1)));
-        const player = element('run-replay', { label, ...options }, dataOf(mark));
+        const options = Object.fromEntries([...mark.data.matchAll(/(at|clock|controls)=(\S+)/g)].map(found => found.slice(1)));
+        const player = element('run-replay', { label, controls: 'folded', ...options }, dataOf(mark));
         const captions = [...quotation.querySelectorAll('li')].map(({ childNodes: [time, ...words] }) =>
             element('li', { 'data-at': parseFloat(time.textContent) }, element('b', {}, time.textContent), ...words));
         if (captions.length) {

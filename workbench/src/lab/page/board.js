@@ -57,7 +57,7 @@ class Board {
     clock.addEventListener("change", () => {
       // A moving picture is a little late, so that every message is seen. What can be clicked must be exact.
       if (!clock.isPlaying && !clock.delivery && clock.still?.from !== clock.time) clock.stopAt(toMillisecond(clock.time));
-      this.picture.followed = undefined;
+      if (this.picture.followed !== undefined) this.picture.follow(undefined);
       this.menu.close();
       this.repaint();
       if (this.onViolation && clock.time + MOMENT >= this.run.violationAt) this.reveal();
@@ -164,7 +164,7 @@ class Board {
 
   look(time, value) {
     this.clock.seek(time);
-    this.picture.followed = this.picture.state.placeOf.get(value);
+    this.picture.follow(this.picture.state.placeOf.get(value));
     this.picture.stage.scrollIntoView({ block: "nearest" });
   }
 

@@ -37,16 +37,22 @@ class Picture {
     const { trace } = run;
     const cards = new Cards(trace);
     Object.assign(this, { run, marked, cards, state: new State(trace), ring: new LabRing(this.canvas, run, cards) });
-    this.followed = undefined;
     this.caption.replaceChildren(...caption);
     this.overlay.replaceChildren(cards.overlay);
-    const handles = trace.nodes > 1 ? [["handle", "link to click"]] : [];
-    this.legend.replaceChildren(legend(...ringMeanings(trace), ...handles, ...cards.meanings()));
+    this.follow(undefined);
     const isOnCards = trace.values.length > 0 && trace.values.length <= VALUES_ON_CARDS && !cards.isListed;
     const side = isOnCards ? undefined : sidePanel(trace, cards.tracks);
     this.panel = side?.panel;
     const panel = side && make("div", {}, labTitle(side.title), side.element, legend(...side.meanings));
     this.facts.replaceChildren(...[panel, cards.list].filter(Boolean));
+  }
+
+  /** Marks the path of the value at this index, or of none, and updates the legend. */
+  follow(index) {
+    const { cards, run: { trace } } = this;
+    this.followed = index;
+    const handles = trace.nodes > 1 ? [["handle", "link to click"]] : [];
+    this.legend.replaceChildren(legend(...ringMeanings(trace), ...handles, ...cards.meanings(), ...followMeanings(trace, cards, index)));
   }
 
   paint(palette) {

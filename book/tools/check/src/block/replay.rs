@@ -14,10 +14,10 @@ pub fn replay(mark: &Mark) -> Result<String, String> {
     for option in mark.words.iter().skip(1) {
         match option.split_once('=') {
             Some(("at", seconds)) if seconds.parse::<f64>().is_ok() => {}
-            Some(("clock", _)) => {}
+            Some(("clock", _) | ("controls", "open")) => {}
             _ => {
                 return Err(format!(
-                    "{option}: only at=SECONDS and clock=NAME may follow the name"
+                    "{option}: only at=SECONDS, clock=NAME and controls=open may follow the name"
                 ));
             }
         }

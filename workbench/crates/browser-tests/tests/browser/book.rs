@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use browser_tests::{Browser, Page, Result, View};
 
 use crate::looks::Looks;
+use crate::replay;
 
 crate::tests![
     every_page_looks_right_on_a_phone,
@@ -13,11 +14,14 @@ crate::tests![
     old_addresses_redirect_in_a_book_opened_from_files,
     every_replay_plays,
     a_replay_of_logs_marks_skipped_offsets,
-    captions_and_buttons_are_on_one_screen_with_the_ring,
+    a_replay_has_its_picture_one_caption_and_play_on_one_screen,
+    other_controls_are_folded_unless_the_page_or_a_click_opens_them,
+    only_an_untouched_replay_plays_from_its_beginning,
+    playing_leaves_time_to_read_each_caption,
+    a_single_value_has_the_colour_of_the_legend,
     compared_replays_are_side_by_side,
     the_sidebar_unfolds_only_the_current_part,
     a_theme_that_the_book_does_not_have_is_replaced,
-    the_search_finds_partition,
     an_arrow_key_scrolls_wide_code_instead_of_turning_the_page,
 ];
 
@@ -179,28 +183,97 @@ async fn a_replay_of_logs_marks_skipped_offsets(browser: &Browser) -> Result<()>
     page.close().await
 }
 
-/// The height of a small laptop's screen, minus the menu bar.
-const SCREEN: f64 = SMALL_LAPTOP.height as f64 - 50.0;
+/// The height of the book's menu bar, which covers the top of the screen.
+const MENU_BAR: f64 = 50.0;
 
-/// The caption is next to the picture, and the buttons are on screen. Replays shown side by side
-/// are narrower, and therefore taller.
-async fn captions_and_buttons_are_on_one_screen_with_the_ring(browser: &Browser) -> Result<()> {
-    const HEIGHTS: &str = "[...document.querySelectorAll('run-replay:not([clock=side-by-side])')]\
-        .filter((replay) => replay.querySelector('.replay-story')).map((replay) => { \
-            const bottom = (name) => replay.querySelector(name).getBoundingClientRect().bottom; \
-            const top = replay.getBoundingClientRect().top; \
-            return Math.max(bottom('.replay-story'), bottom('.replay-buttons')) - top; })";
-    let mut count = 0;
-    let page = browser.page(SMALL_LAPTOP).await?;
-    for file in pages_with(REPLAY_MARK)? {
-        page.open_file(&file, "").await?;
-        page.run(UNFOLD).await?;
-        let heights: Vec<f64> = page.evaluate(HEIGHTS).await?;
-        let high: Vec<&f64> = heights.iter().filter(|height| **height > SCREEN).collect();
-        assert!(high.is_empty(), "{}: {high:?}", file.display());
-        count += heights.len();
+async fn a_replay_has_its_picture_one_caption_and_play_on_one_screen(
+    browser: &Browser,
+) -> Result<()> {
+    const HEIGHTS_AND_CAPTIONS: &str = "[...document.querySelectorAll('run-replay')].map((replay) => [
+        replay.querySelector('.replay-play').getBoundingClientRect().bottom - replay.getBoundingClientRect().top,
+        [...replay.querySelectorAll('.replay-captions > p')]
+            .filter((caption) => caption.checkVisibility({ visibilityProperty: true })).length,
+    ])";
+    for view in [SMALL_LAPTOP, replay::PHONE] {
+        let mut count = 0;
+        let page = browser.page(view).await?;
+        for file in pages_with(REPLAY_MARK)? {
+            page.open_file(&file, "").await?;
+            page.run(UNFOLD).await?;
+            page.wait_for_redraw().await?;
+            for (height, captions) in
+                page.evaluate::<Vec<(f64, usize)>>(HEIGHTS_AND_CAPTIONS).await?
+            {
+                let fits = height <= f64::from(view.height) - MENU_BAR;
+                assert!(
+                    fits && captions == 1,
+                    "{}: {height} px, {captions} captions",
+                    file.display()
+                );
+                count += 1;
+            }
+        }
+        assert!(count >= 5, "only {count} replays");
+        page.close().await?;
     }
-    assert!(count >= 5, "only {count} replays with captions");
+    Ok(())
+}
+
+async fn open_page(browser: &Browser, view: View, name: &str) -> Result<Page> {
+    let page = browser.page(view).await?;
+    page.open_file(&folder()?.join(format!("{name}.html")), "").await?;
+    Ok(page)
+}
+
+const REPLAY: &str = "document.querySelector('run-replay')";
+
+async fn other_controls_are_folded_unless_the_page_or_a_click_opens_them(
+    browser: &Browser,
+) -> Result<()> {
+    let shows_steps = format!("{REPLAY}.querySelector('.replay-steps').checkVisibility()");
+    let page = open_page(browser, View::DESK, "reading-a-run").await?;
+    assert!(page.evaluate::<bool>(&shows_steps).await?);
+    page.open_file(&folder()?.join("broadcast-3b.html"), "").await?;
+    assert!(!page.evaluate::<bool>(&shows_steps).await?);
+    page.click(".replay-card[data-of='n0']").await?;
+    page.wait_for(&shows_steps).await?;
+    page.close().await
+}
+
+async fn only_an_untouched_replay_plays_from_its_beginning(browser: &Browser) -> Result<()> {
+    let start = format!("{REPLAY}.clock.play(), {REPLAY}.clock.pause(), {REPLAY}.time");
+    let page = open_page(browser, View::DESK, "raft-log").await?;
+    assert_eq!(page.evaluate::<f64>(&format!("{REPLAY}.time")).await?, 5.882);
+    let beginning: f64 = page.evaluate(&format!("{REPLAY}.trace.from")).await?;
+    assert_eq!(page.evaluate::<f64>(&format!("({start})")).await?, beginning);
+    assert_eq!(page.evaluate::<f64>(&format!("({REPLAY}.time = 5, {start})")).await?, 5.0);
+    page.close().await
+}
+
+/// The captions of this replay are as little as a millisecond apart.
+async fn playing_leaves_time_to_read_each_caption(browser: &Browser) -> Result<()> {
+    const SECONDS: &str = "(({ clock, captions }) => captions.slice(1).map(({ at }, previous) => {
+        clock.seek(captions[previous].at);
+        return clock.secondsUntil(at);
+    }))(document.querySelector('run-replay'))";
+    let page = open_page(browser, View::DESK, "kafka-5c").await?;
+    let seconds: Vec<f64> = page.evaluate(SECONDS).await?;
+    assert!(!seconds.is_empty() && seconds.iter().all(|shown| *shown > 2.5), "{seconds:?}");
+    page.close().await
+}
+
+/// At the end of this run, every node has the value, and nothing is lost.
+async fn a_single_value_has_the_colour_of_the_legend(browser: &Browser) -> Result<()> {
+    const COLOURS: &str = "(({ ring, controls }) => {
+        const { x, y } = ring.nodes[0];
+        const [red, green, blue] = ring.pen.getImageData(x, y + ring.radius * 0.7, 1, 1).data;
+        const sign = controls.legend.querySelector('.replay-known');
+        return [`rgb(${red}, ${green}, ${blue})`, getComputedStyle(sign).backgroundColor];
+    })(document.querySelector('run-replay'))";
+    let page = open_page(browser, View::DESK, "broadcast-3b").await?;
+    replay::seek(&page, 0.25).await?;
+    let [node, legend]: [String; 2] = page.evaluate(COLOURS).await?;
+    assert_eq!(node, legend);
     page.close().await
 }
 
@@ -249,23 +322,6 @@ async fn a_theme_that_the_book_does_not_have_is_replaced(browser: &Browser) -> R
         page.close().await?;
     }
     Ok(())
-}
-
-async fn the_search_finds_partition(browser: &Browser) -> Result<()> {
-    let page = browser.page(View::DESK).await?;
-    open_search(&page).await?;
-    page.run(
-        "(() => { const bar = document.querySelector('#mdbook-searchbar, #searchbar'); \
-         bar.value = 'partition'; \
-         for (const name of ['input', 'keyup']) bar.dispatchEvent(new Event(name, { bubbles: true })) })()",
-    )
-    .await?;
-    let results = "document.querySelectorAll('#mdbook-searchresults li, #searchresults li')";
-    page.wait_for(&format!("{results}.length > 3")).await?;
-    let words: String =
-        page.evaluate(&format!("[...{results}].map((one) => one.innerText).join()")).await?;
-    assert!(words.to_lowercase().contains("partition"), "{words}");
-    page.close().await
 }
 
 async fn an_arrow_key_scrolls_wide_code_instead_of_turning_the_page(

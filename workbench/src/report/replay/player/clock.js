@@ -17,6 +17,9 @@ const STILL_EVERY = 0.7;
 /** Playing to a moment takes at most so many seconds of the reader's time. */
 const LONGEST_APPROACH = 4;
 
+/** A caption that is shown alone stays for at least so many seconds of the reader's time. */
+const READING_TIME = 3;
+
 const reducedMotion = window.matchMedia("(prefers-reduced-motion: reduce)");
 
 class Clock extends EventTarget {
@@ -35,6 +38,8 @@ class Clock extends EventTarget {
     this.to = -Infinity;
     this.isPlaying = false;
     this.speed = undefined;
+    /** The moments at which a caption replaces the one before, in order. */
+    this.captionTimes = [];
     this.stopAt(0);
   }
 
@@ -57,6 +62,18 @@ class Clock extends EventTarget {
     this.time = time;
     this.still = { from, to };
     this.delivery = undefined;
+    this.isPreview = false;
+  }
+
+  /** Shows a moment as a still picture. Unless the reader goes to another moment first, playing starts at the beginning. */
+  preview(time) {
+    this.seek(time);
+    this.isPreview = true;
+  }
+
+  /** Plays slowly enough for captions at these moments to be read, until the reader chooses a speed. */
+  allowReading(times) {
+    this.captionTimes = [...this.captionTimes, ...times].sort((one, other) => one - other);
   }
 
   /** Stops within an instant. `delivery` has a `trace`, how many of its messages have `ended`, and the last `message`. */
@@ -103,7 +120,11 @@ class Clock extends EventTarget {
 
   /** The moment that is reached after so many seconds of playing. */
   after(passed) {
-    return this.time + passed * this.speed;
+    const current = this.captionTimes.findLast((time) => time <= this.time);
+    const next = this.captionTimes.find((time) => time > this.time);
+    if (next === undefined) return this.time + passed * this.speed;
+    const speed = current === undefined ? this.speed : Math.min(this.speed, (next - current) / READING_TIME);
+    return Math.min(this.time + passed * speed, next);
   }
 
   /** Goes to a moment, and stops there. */
@@ -115,6 +136,7 @@ class Clock extends EventTarget {
 
   setSpeed(speed) {
     this.speed = speed;
+    this.captionTimes = [];
     this.changed();
   }
 
@@ -125,7 +147,7 @@ class Clock extends EventTarget {
 
   play() {
     if (this.isPlaying) return;
-    if (this.time >= this.to) this.stopAt(this.from);
+    if (this.time >= this.to || this.isPreview) this.stopAt(this.from);
     this.isPlaying = true;
     this.delivery = undefined;
     this.last = undefined;

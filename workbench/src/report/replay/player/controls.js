@@ -9,8 +9,9 @@ const ICONS = {
   lost: "M3 1L1 3l5 5-5 5 2 2 5-5 5 5 2-2-5-5 5-5-2-2-5 5z",
 };
 
-const HINT = "Click a node or a message to inspect it. Keys: space plays, ← and → step through the messages, [ and ] through "
-  + "the changes of state, L goes to the next lost message, V to the violation, and F follows a value.";
+const HINT = "Click a node or a message to inspect it. ";
+const KEY_HINT = "Keys: space plays, ← and → step through the messages, [ and ] through the changes of state, "
+  + "L goes to the next lost message, V to the violation, and F follows a value.";
 
 /** An element with attributes and children. Text goes in as text, never as HTML. */
 const make = (tag, attributes = {}, ...children) => {
@@ -46,7 +47,8 @@ const choice = (label, name, options) => {
 };
 
 class Controls {
-  constructor(trace, cards, stepper, inspector) {
+  /** A player that `isSimple` shows one caption at a time, and folds away everything but Play and the timeline. */
+  constructor(trace, cards, stepper, inspector, isSimple) {
     this.trace = trace;
     Object.assign(this, { cards, stepper, inspector });
     this.ring = make("canvas", { class: "replay-ring", role: "img" });
@@ -54,7 +56,7 @@ class Controls {
     this.values = this.side.element;
     this.strip = make("canvas", { "aria-hidden": "true" });
     this.scrubber = make("input", { type: "range", step: "0.001", "aria-label": "Time in the run" });
-    this.play = button("play", "Play", "space");
+    this.play = button("play", "Play", "space", "Play");
     this.lost = button("lost", "Next lost message", "L", "Next lost");
     this.violation = make("button", { type: "button", class: "replay-to-violation", title: "Go to the violation (V)" },
       make("i", { class: "replay-sign-violation" }), "Violation");
@@ -62,14 +64,23 @@ class Controls {
     this.network = make("span", { class: "replay-network" });
     this.outages = make("span", { class: "replay-outages" });
     this.words = make("p", { class: "replay-words", "aria-live": "polite" });
-    this.hint = make("p", { class: "replay-hint" }, HINT);
+    this.hint = make("p", { class: "replay-hint" }, HINT, make("span", { class: "replay-keys" }, KEY_HINT));
     [this.speedLabel, this.speed] = choice("Speed", "speed", SPEEDS.map((speed) => [speed, `${speed}×`]));
     const values = trace.values.map((value) => [value, String(value)]);
     [this.followLabel, this.follow] = choice("Follow value", "follow", [["", "all"], ...values]);
-    this.root = this.assemble();
+    this.legend = legend();
+    this.lost.hidden = trace.nextLost(0) < 0;
+    this.violation.hidden = !trace.violation;
+    this.root = isSimple ? this.simpleLayout(this.parts()) : this.fullLayout(this.parts());
+    if (trace.leftOut > 0) {
+      const words = `Not shown: ${counted(trace.leftOut, "message")} that came after these.`;
+      this.root.append(make("p", { class: "replay-left-out" }, words));
+    }
+    this.showLegend(undefined);
   }
 
-  assemble() {
+  /** The groups of elements that both layouts have. */
+  parts() {
     const { trace, cards } = this;
     const { title, meanings } = this.side;
     const panel = make("div", { class: "replay-panel" }, this.values);
@@ -78,55 +89,73 @@ class Controls {
     // A single value can be clicked. A choice would need room that the pictures can use.
     if (trace.values.length > 1) side.append(this.followLabel);
     if (cards.list) side.append(cards.list);
-    // The buttons come directly after the cluster, so that both are on the screen together.
-    const main = make(
-      "div",
-      { class: "replay-network-picture" },
-      make("p", { class: "replay-faults" }, make("span", {}, this.network, this.outages), this.time),
-      make("div", { class: "replay-stage" }, this.ring, cards.overlay),
-      make("div", { class: "replay-buttons" }, this.play, this.stepper.root),
-      make("div", { class: "replay-strip" }, this.strip, this.scrubber),
-      make("div", { class: "replay-buttons replay-more" }, this.violation, this.lost, this.speedLabel),
-      legend(...ringMeanings(trace).filter(([sign]) => sign !== "sign-violation"), ...cards.meanings()),
-    );
     // The inspector grows downwards, so the Raft logs, which are read together with it, go above it.
-    const parts = [this.inspector.root, side];
-    this.beside = make("div", { class: "replay-beside" }, ...(this.side.panel instanceof RaftPanel ? parts.reverse() : parts));
-    const root = make(
-      "div",
-      { class: "replay-player" },
-      make("div", { class: "replay-picture" }, main, this.beside),
-      make("div", { class: "replay-message" }, this.words, this.hint),
-    );
-    if (trace.leftOut > 0) {
-      const words = `Not shown: ${counted(trace.leftOut, "message")} that came after these.`;
-      root.append(make("p", { class: "replay-left-out" }, words));
-    }
-    this.lost.hidden = trace.nextLost(0) < 0;
-    this.violation.hidden = !trace.violation;
-    return root;
+    const beside = this.side.panel instanceof RaftPanel ? [side, this.inspector.root] : [this.inspector.root, side];
+    return {
+      faults: make("p", { class: "replay-faults" }, make("span", {}, this.network, this.outages), this.time),
+      stage: make("div", { class: "replay-stage" }, this.ring, cards.overlay),
+      timeline: make("div", { class: "replay-strip" }, this.strip, this.scrubber),
+      more: make("div", { class: "replay-buttons replay-more" }, this.violation, this.lost, this.speedLabel),
+      beside: make("div", { class: "replay-beside" }, ...beside),
+      message: make("div", { class: "replay-message" }, this.words, this.hint),
+    };
   }
 
-  /** Puts the list of captions next to the picture, so that both can be seen at once. */
+  fullLayout({ faults, stage, timeline, more, beside, message }) {
+    // The buttons come directly after the cluster, so that both are on the screen together.
+    const buttons = make("div", { class: "replay-buttons" }, this.play, this.stepper.root);
+    const main = make("div", { class: "replay-network-picture" }, faults, stage, buttons, timeline, more, this.legend);
+    return make("div", { class: "replay-player" }, make("div", { class: "replay-picture" }, main, beside), message);
+  }
+
+  simpleLayout({ faults, stage, timeline, more, beside, message }) {
+    this.captions = make("div", { class: "replay-captions" });
+    more.prepend(this.stepper.root);
+    const summary = make("summary", {}, "More controls and details");
+    this.fold = make("details", { class: "replay-fold" }, summary, make("div", {}, more, beside, message));
+    const transport = make("div", { class: "replay-transport" }, this.play, timeline);
+    return make("div", { class: "replay-player replay-simple" }, faults, stage, this.captions, transport, this.legend, this.fold);
+  }
+
+  /** Shows the controls and tables that the simple layout hides at first. */
+  unfold() {
+    if (this.fold) this.fold.open = true;
+  }
+
+  /** Adds the list of captions. The simple layout also gets a copy of each, to show below the picture. */
   narrate(list) {
     list.className = "replay-story";
     this.inspector.root.after(list);
+    this.captions?.append(...[...list.children].map((item) => make("p", {}, ...item.cloneNode(true).childNodes)));
   }
 
-  /** Marks the current caption, and scrolls the list, but not the page, until it is visible. */
-  showCaption(link) {
-    link.setAttribute("aria-current", "true");
-    const list = link.closest("ol");
-    const [inner, outer] = [link, list].map((element) => element.getBoundingClientRect());
+  /** Marks the caption with this index as current. Before the first caption, the index is -1. */
+  showCaption(index) {
+    if (this.captionIndex === index) return;
+    this.captionIndex = index;
+    const links = [...this.root.querySelectorAll(".replay-story button")];
+    for (const captions of [links, [...(this.captions?.children ?? [])]]) {
+      captions.forEach((caption, other) => (caption.ariaCurrent = other === index ? "true" : null));
+    }
+    if (index < 0) return;
+    // Scrolls the list, but not the page, until the caption is visible.
+    const list = links[index].closest("ol");
+    const [inner, outer] = [links[index], list].map((element) => element.getBoundingClientRect());
     list.scrollTop += clamp(0, inner.bottom - outer.bottom, inner.top - outer.top);
+  }
+
+  /** Explains the signs in the picture, while the value at the index `followed` is followed, or none is. */
+  showLegend(followed) {
+    const { trace, cards } = this;
+    const onRing = ringMeanings(trace).filter(([sign]) => sign !== "sign-violation");
+    this.legend.replaceChildren(...legend(...cards.meanings(), ...followMeanings(trace, cards, followed), ...onRing).children);
   }
 
   /** Shows what the clock says. */
   showClock(clock) {
     const [name, label] = clock.isPlaying ? ["pause", "Pause"] : ["play", "Play"];
-    if (this.play.getAttribute("aria-label") !== label) {
-      this.play.replaceChildren(icon(name));
-      this.play.setAttribute("aria-label", label);
+    if (this.play.textContent !== label) {
+      this.play.replaceChildren(icon(name), label);
       this.play.title = `${label} (space)`;
     }
     Object.assign(this.scrubber, { min: clock.from, max: clock.to, value: clock.time });
@@ -189,13 +218,22 @@ const countsPanel = (trace) => {
 /** What the signs on the ring mean, as far as the run has them: a class and words each. */
 const ringMeanings = (trace) => [
   ["dot-value", "message"],
-  ["dot-reply", "reply"],
-  ["dot-client", "client"],
-  ...(trace.nextLost(0) < 0 ? [] : [["dot-lost", "will be lost"], ["dot-cross", "lost"]]),
+  ...(trace.request.some((request) => request >= 0) ? [["dot-reply", "reply"]] : []),
+  ...(trace.src.some((src) => src < 0) ? [["dot-client", "client's request"]] : []),
+  ...(trace.nextLost(0) < 0 ? [] : [["dot-lost", "will be lost"], ["dot-cross", "lost message"]]),
   ...(trace.partitions.length ? [["sign-cut", "cut link"]] : []),
   ...(trace.partitions.some((cut) => sidesOf(trace, cut)) ? [["sign-cut-off", "cut off"]] : []),
   ...(trace.violation ? [["sign-violation", "violation"]] : []),
 ];
+
+/** The signs that following a value adds. If it is the only value, the cards already say which nodes have it. */
+const followMeanings = (trace, cards, followed) => {
+  if (followed === undefined) return [];
+  const [value, colour] = [trace.values[followed], `replay-in-${followColour(trace)}`];
+  const path = [`sign-path ${colour}`, `path of value ${value}`];
+  if (trace.values.length === 1 && !cards.isListed) return [path];
+  return [[`sign-informed ${colour}`, `has value ${value}`], ["sign-uninformed", "doesn't have it"], path];
+};
 
 /** Signs and what they mean. */
 const legend = (...meanings) => {

@@ -1,9 +1,11 @@
 // The element <run-replay>: puts the parts together, and handles input.
 //
 // Attributes: `label`; `at`, the moment shown at first, in seconds; `clock`, a name: players with the
-// same one play together. A link to #t=4.06 points the first player of a page at that moment, and a
-// link to #ID:t=4.06 the one with that id. Property `time`, in seconds; method `follow(value)`; event
-// `timechange`.
+// same one play together; `controls`, for a player in a text, which has the simple layout: its other
+// controls are `folded` or `open`, and the first Play starts at the beginning.
+//
+// A link to #t=4.06 points the first player of a page at that moment, and a link to #ID:t=4.06 the one
+// with that id. Property `time`, in seconds; method `follow(value)`; event `timechange`.
 
 class RunReplay extends HTMLElement {
   connectedCallback() {
@@ -25,7 +27,9 @@ class RunReplay extends HTMLElement {
     this.stepper.show(trace, cards.tracks);
     this.inspector = new Inspector();
     this.inspector.show(trace, cards.tracks);
-    this.controls = new Controls(trace, cards, this.stepper, this.inspector);
+    const isSimple = this.hasAttribute("controls");
+    this.controls = new Controls(trace, cards, this.stepper, this.inspector, isSimple);
+    if (this.getAttribute("controls") === "open") this.controls.unfold();
     this.captions = this.readCaptions();
     this.ring = new Ring(this.controls.ring, trace, cards);
     this.panel = this.controls.side.panel;
@@ -40,6 +44,10 @@ class RunReplay extends HTMLElement {
     this.listen();
     if (trace.values.length === 1) this.follow(trace.values[0]);
     if (this.hasAttribute("at")) this.time = Number(this.getAttribute("at"));
+    if (isSimple) {
+      this.clock.preview(this.time);
+      this.clock.allowReading(this.captions.map(({ at }) => at));
+    }
     this.followLink();
     this.paint();
   }
@@ -53,7 +61,7 @@ class RunReplay extends HTMLElement {
       item.append(link);
       const at = Number(item.dataset.at);
       link.addEventListener("click", () => (this.time = at));
-      return { at, link };
+      return { at };
     });
   }
 
@@ -80,6 +88,7 @@ class RunReplay extends HTMLElement {
         this.stepper.goTo(message);
         this.inspector.select({ message });
       }
+      if (node !== undefined || message !== undefined) controls.unfold();
     });
     controls.values.addEventListener("pointermove", (event) => {
       const at = this.panel.at(event);
@@ -92,6 +101,7 @@ class RunReplay extends HTMLElement {
     });
     this.addEventListener("keydown", (event) => this.onKey(event));
     window.addEventListener("hashchange", () => this.followLink());
+    controls.fold?.addEventListener("toggle", () => this.repaint());
     window.addEventListener("resize", () => this.repaint());
     new ResizeObserver(() => this.repaint()).observe(this);
     const recolour = () => {
@@ -148,6 +158,7 @@ class RunReplay extends HTMLElement {
   follow(value) {
     this.followed = this.state.placeOf.get(value);
     this.controls.follow.value = this.followed === undefined ? "" : String(value);
+    this.controls.showLegend(this.followed);
     this.controls.lost.disabled = this.trace.nextLost(0, this.followed) < 0;
     this.repaint();
   }
@@ -200,16 +211,14 @@ class RunReplay extends HTMLElement {
     controls.showNetwork(state.partition, this.ring.sides.get(state.partition));
     controls.showOutages(describeOutages(trace, state));
     this.ring.draw(state, palette, followed, marked);
-    this.panel.draw(state, palette, followed);
+    // Inside a closed fold, the panel has no width to draw in.
+    if (!controls.fold || controls.fold.open) this.panel.draw(state, palette, followed);
     this.strip.draw(clock, palette);
     const step = state.delivery === undefined ? "" : `${describeMessage(trace, state.delivery)}. `;
     controls.say(step, this.words(this.pointed), clock.isPlaying);
     this.inspector.draw(state);
-    const current = this.captions.findLast(({ at }) => at <= clock.time + MOMENT);
-    for (const caption of this.captions) {
-      if (caption !== current) caption.link.removeAttribute("aria-current");
-      else if (!caption.link.ariaCurrent) controls.showCaption(caption.link);
-    }
+    // A still picture shows a whole millisecond, but a moving one only what has happened so far.
+    controls.showCaption(this.captions.findLastIndex(({ at }) => at <= clock.time + (clock.still ? MOMENT : 0)));
     controls.ring.setAttribute("aria-label", `${counted(trace.nodes, "node")}. ${describeFaults(trace, state)}`);
   }
 

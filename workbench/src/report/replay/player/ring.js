@@ -185,7 +185,7 @@ class Ring {
       if (!way || (!taught && !isLack) || tried.has(link)) continue;
       tried.add(link);
       const to = taught ? way.to : between(way.from, way.to, HALFWAY);
-      const colour = taught ? palette.follow : palette.loss;
+      const colour = palette[taught ? followColour(trace) : "loss"];
       pen.strokeStyle = colour;
       if (trace.nodes >= CROWDED) {
         pen.lineWidth = 0.15;
@@ -211,7 +211,7 @@ class Ring {
     const isLeader = role === "leader";
     const isDown = outage === "killed";
     const [fill, ink] = isDown ? ["line", "fg"] : outage ? ["paused", "on-outage"]
-      : knows ? ["follow", "on-follow"] : isLeader ? ["fg", "surface"] : ["surface", "fg"];
+      : knows ? [followColour(this.trace), "on-follow"] : isLeader ? ["fg", "surface"] : ["surface", "fg"];
     if (this.trace.nodes >= CROWDED && !outage && !isCutOff && !state.violation?.nodes.includes(node)) {
       const opposite = this.nodes[(node + Math.floor(this.trace.nodes / 2)) % this.trace.nodes];
       pen.strokeStyle = palette[fill === "surface" ? "line" : fill];
@@ -243,9 +243,6 @@ class Ring {
     if (radius >= FOR_NAME) {
       const at = { x, y: hasWord ? y - 5 : hasCrown ? y + 6 : y };
       this.write(this.trace.nameOf(node), at, this.isSmall ? 10 : 14, colourOfName, "600", 2 * radius - 4);
-    }
-    if (followed !== undefined && state.has(node, followed) === UNTOLD) {
-      this.cross({ x: x + radius * 0.75, y: y - radius * 0.75 }, this.isSmall ? 3 : 5);
     }
   }
 
@@ -309,7 +306,7 @@ class Ring {
     const isDoomed = isLost && (isWhole || trace.isDoomedAt(message, this.state.time));
     const value = trace.onlyValue(message);
     const isReply = value === undefined && !isFollowed && trace.field(message, "in_reply_to") !== undefined;
-    const colour = palette[isDoomed ? "loss" : isFollowed ? "follow" : isReply ? "reply" : "message"];
+    const colour = palette[isDoomed ? "loss" : isFollowed ? followColour(trace) : isReply ? "reply" : "message"];
     if (isWhole || isFollowed) {
       pen.strokeStyle = colour;
       pen.lineWidth = isFollowed ? 2.5 : 1.5;
@@ -419,6 +416,9 @@ class Ring {
     return found;
   }
 }
+
+/** A followed value has a colour of its own only if there are other values to tell it from. */
+const followColour = (trace) => (trace.values.length > 1 ? "follow" : "message");
 
 const nearestPoint = (box, { x, y }) => ({
   x: clamp(x, box.x, box.x + box.width),

@@ -212,7 +212,8 @@ class Tracks {
    */
   dependsOnSeen(node) {
     const times = ["held", "seen"].flatMap((kind) => this.byName.get(`${node} ${kind}`)?.times ?? []);
-    return times.some((time) => {
+    // The inferred set of a node that is never killed becomes unknown only at infinity.
+    return times.filter(Number.isFinite).some((time) => {
       const [seen, held] = ["seen", "held"].map((kind) => this.read(node, kind, { time, ended: Infinity }));
       return seen && !held;
     });

@@ -58,7 +58,7 @@ class ValuesPanel {
         const y = top + this.above + Math.floor(place / columns) * (square + gap);
         const isKnown = state.knows(node, place);
         count += isKnown;
-        const isFollowed = place === followed;
+        const isFollowed = place === followed && values.length > 1;
         if (isKnown) {
           pen.fillStyle = isFollowed ? palette.follow : palette.known;
           pen.fillRect(x, y, square, square);
