@@ -29,6 +29,11 @@ pub fn export(puzzles: &[Puzzle], simulator: &Path, book: &Path) -> Result<(), E
     add_boxes(puzzles, book, (simulator.len() as f64 / 1e6).round() as usize)?;
     edit(&book.join("puzzles.html"), |page| Ok(puzzles.iter().fold(page, add_link_to_table)))?;
 
+    for first_page in ["index.html", "start-here.html"] {
+        let list = format!("href=\"{FOLDER}/index.html\"");
+        edit(&book.join(first_page), |page| Ok(page.replace("href=\"puzzles.html\"", &list)))?;
+    }
+
     let folder = book.join(FOLDER);
     for (address, file) in site::files(puzzles, None)? {
         let index = if address.ends_with('/') { "index.html" } else { "" };

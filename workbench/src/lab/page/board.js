@@ -6,6 +6,8 @@
 // A move that breaks the guarantee is not announced at once. The board plays to the violation, and withholds the verdict
 // until the clock gets there, whether by playing, by stepping or by Skip.
 
+const TOO_LATE = "Too late: the value has already spread.";
+
 /** The range of the picture's height, however low or high the window is. */
 const MIN_PICTURE_HEIGHT = 280, MAX_PICTURE_HEIGHT = 540;
 
@@ -124,6 +126,18 @@ class Board {
   offerReturn(time = this.movedAt) {
     const back = labButton(`Back to ${seconds(time)}`, () => this.clock.seek(time), { id: "lab-return", class: "lab-moment" });
     if (time < this.clock.time) this.status.append(" ", back);
+  }
+
+  /** The state at the clock's time. The picture only catches up in the next frame, and a key may be pressed before that. */
+  get currentState() {
+    this.picture.state.follow(this.clock);
+    return this.picture.state;
+  }
+
+  /** Whether the run broadcasts a single value, and every node has it by now. */
+  get hasValueSpread() {
+    const { run, currentState: state } = this;
+    return run.trace.values.length === 1 && run.names.every((_, node) => state.knows(node, 0));
   }
 
   /** Shows no run and no verdict. */

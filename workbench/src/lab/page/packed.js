@@ -5,7 +5,6 @@
 // Cutting off a node cuts each of its links.
 
 const PACKED_WELCOME = "Make a node miss the value forever. Click a message, a link or a node.";
-const TOO_LATE = "Too late: the value has already spread.";
 
 const isDrop = (step) => step.do === "message";
 
@@ -66,11 +65,8 @@ class PackedLab extends HTMLElement {
 
   /** Whether no cut can matter any more: all nodes have the value, or no copy is left to stop. */
   get isTooLate() {
-    const { run, clock, picture: { state } } = this.board;
-    // The picture only catches up with the clock in the next frame, and a key may be pressed before that.
-    state.follow(clock);
-    return run.names.every((_, node) => state.knows(node, 0))
-      || run.messages.every((message) => run.nth[message] === 0 || message < state.ended);
+    const { run, currentState: state } = this.board;
+    return this.board.hasValueSpread || run.messages.every((message) => run.nth[message] === 0 || message < state.ended);
   }
 
   /** What to say about an answer, and what to try next. */

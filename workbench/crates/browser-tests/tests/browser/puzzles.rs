@@ -12,6 +12,7 @@ crate::tests![
     a_solution_is_played_to_its_violation_before_it_is_praised,
     only_the_first_puzzle_is_won_by_an_opening_move,
     a_puzzle_offers_only_what_it_allows,
+    a_move_that_is_too_late_leads_back_to_the_start,
     a_cas_starts_from_the_value_that_the_key_has,
     released_links_show_the_same_runs,
     clicks_solve_a_puzzle_and_its_tick_survives_a_reload,
@@ -169,8 +170,20 @@ async fn a_puzzle_offers_only_what_it_allows(browser: &Browser) -> Result<()> {
     const VISIBLE: &str = "[...document.querySelectorAll('.lab-link, .replay-handle, #lab-weak')]
         .filter((element) => element.checkVisibility()).length";
     let (_puzzles, page) = open(browser, DESK, "lost-update").await?;
-    shows(&page, ".lab-status", "click a node.").await?;
+    shows(&page, ".lab-status", "Click a node, now or after pressing Next.").await?;
     assert_eq!(page.evaluate::<usize>(VISIBLE).await?, 0);
+    page.close().await
+}
+
+async fn a_move_that_is_too_late_leads_back_to_the_start(browser: &Browser) -> Result<()> {
+    let (_puzzles, page) = open(browser, DESK, "partition").await?;
+    page.click("[title='Right arrow']").await?;
+    press_on(&page, "n3", "x").await?;
+    shows(&page, ".lab-status", "Too late").await?;
+    page.click("#lab-return").await?;
+    shows(&page, ".lab-timeline .replay-time", "0.025 s").await?;
+    press_on(&page, "n3", "x").await?;
+    shows(&page, "#reaction", "Solved in 1 step").await?;
     page.close().await
 }
 
