@@ -20,7 +20,8 @@
         return element('a', { class: 'callout', id, href: `#${target}`, title, 'data-number': number }, sign);
     }
 
-    /** Gives each line an element. The style sheet adds a diff's signs, so that highlight.js sees only Rust. */
+    /** Gives each line an element that knows its indentation, for wrapping.
+        The style sheet adds a diff's signs, so that highlight.js sees only Rust. */
     function splitIntoLines(code, figure) {
         const isDiff = code.classList.replace('language-diff', 'language-rust');
         const link = sign => callout(sign, figure, 'code', 'note', 'the explanation of this line');
@@ -28,7 +29,8 @@
             const change = isDiff && { '+': 'added', '-': 'removed', '…': 'gap' }[line[0]];
             const pieces = line.slice(isDiff ? 1 : 0).split(/([①-⑳])/);
             const linked = pieces.map((piece, place) => place % 2 ? link(piece) : piece);
-            return element('span', { class: `line ${change || ''}` }, ...linked, '\n');
+            const style = `--indent: ${pieces[0].search(/\S|$/)}ch`;
+            return element('span', { class: `line ${change || ''}`, style }, ...linked, '\n');
         }));
         hljs.highlightBlock(code);
     }
@@ -145,4 +147,9 @@
             linkNote(node, explained);
         }
     }
+
+    document.querySelectorAll('pre > code.language-sh').forEach(code => splitIntoLines(code));
+
+    // mdBook's copy button calls this function. Its own version would copy the callouts, and an empty line after each line.
+    window.playground_text = block => block.querySelector('code').textContent.replace(/ (\/\/|#)( [①-⑳])+$/gm, '');
 })();

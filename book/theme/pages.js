@@ -4,18 +4,19 @@
 
 (() => {
     // A browser would break a line at any dash of --node-count or MODULE=broadcast-3c, and within an arrow.
-    for (const code of document.querySelectorAll('main :not(pre) > code')) {
-        if (code.firstElementChild || !code.textContent.includes('-')) {
-            continue;
-        }
-        const parts = code.textContent.split(/(\S*-\S*)/).map((part, place) => {
+    function keepFlagsWhole(text) {
+        const parts = text.data.split(/(\S*-\S*)/).map((part, place) => {
             const span = document.createElement('span');
             span.className = 'flag';
             span.textContent = part;
             // A longer word would not fit a phone's line.
             return place % 2 && part.length <= 30 ? span : part;
         });
-        code.replaceChildren(...parts);
+        text.replaceWith(...parts);
+    }
+
+    for (const code of document.querySelectorAll('main :not(pre) > code:not(:has(*)), .language-sh span')) {
+        [...code.childNodes].filter(child => child.data?.includes('-')).forEach(keepFlagsWhole);
     }
 
     // A sentence is hard to read in a column that has room for only a word or two per line. A hidden cell has no width.

@@ -19,6 +19,7 @@ crate::tests![
     only_an_untouched_replay_plays_from_its_beginning,
     playing_leaves_time_to_read_each_caption,
     a_single_value_has_the_colour_of_the_legend,
+    a_listing_is_copied_as_it_is_written,
     compared_replays_are_side_by_side,
     the_sidebar_unfolds_only_the_current_part,
     a_theme_that_the_book_does_not_have_is_replaced,
@@ -274,6 +275,20 @@ async fn a_single_value_has_the_colour_of_the_legend(browser: &Browser) -> Resul
     replay::seek(&page, 0.25).await?;
     let [node, legend]: [String; 2] = page.evaluate(COLOURS).await?;
     assert_eq!(node, legend);
+    page.close().await
+}
+
+async fn a_listing_is_copied_as_it_is_written(browser: &Browser) -> Result<()> {
+    const COPY: &str = "(() => {
+        let copied;
+        document.execCommand = () => (copied = document.querySelector('body > textarea').value);
+        document.querySelector('.listing:has(.callout) .clip-button').click();
+        return copied;
+    })()";
+    let source = fs::read_to_string(concat!(env!("CARGO_WORKSPACE_DIR"), "/echo/src/lib.rs"))?;
+    let page = open_page(browser, View::DESK, "echo").await?;
+    let copied: String = page.evaluate(COPY).await?;
+    assert!(copied.starts_with("impl Handler") && source.contains(&copied), "{copied}");
     page.close().await
 }
 
