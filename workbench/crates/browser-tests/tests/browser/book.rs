@@ -23,6 +23,7 @@ crate::tests![
     compared_replays_are_side_by_side,
     the_sidebar_unfolds_only_the_current_part,
     a_theme_that_the_book_does_not_have_is_replaced,
+    the_search_finds_definitions_and_chapters_by_their_ideas,
     an_arrow_key_scrolls_wide_code_instead_of_turning_the_page,
 ];
 
@@ -317,7 +318,7 @@ async fn the_sidebar_unfolds_only_the_current_part(browser: &Browser) -> Result<
     page.open_file(&folder()?.join("broadcast-3c.html"), "").await?;
     let shown: Vec<String> = page.evaluate(SHOWN).await?;
     let is_shown = |title: &str| shown.iter().any(|link| link == title);
-    assert!(is_shown("Broadcast 3d") && is_shown("IV. Consensus"), "{shown:?}");
+    assert!(is_shown("Broadcast 3d: spanning trees") && is_shown("IV. Consensus"), "{shown:?}");
     assert!(!is_shown("Quorums"), "{shown:?}");
     page.close().await
 }
@@ -334,6 +335,30 @@ async fn a_theme_that_the_book_does_not_have_is_replaced(browser: &Browser) -> R
         page.wait_for(&format!("{classes}.contains('{replaced}')")).await?;
         assert!(!page.evaluate::<bool>(&format!("{classes}.contains('{stored}')")).await?);
         page.run("localStorage.clear()").await?;
+        page.close().await?;
+    }
+    Ok(())
+}
+
+async fn the_search_finds_definitions_and_chapters_by_their_ideas(browser: &Browser) -> Result<()> {
+    const RESULTS: &str =
+        "[...document.querySelectorAll('#mdbook-searchresults a')].map((link) => link.href)";
+    for (term, address) in [
+        ("partition", "glossary.html?highlight=partition#partition"),
+        ("idempotent", "glossary.html?highlight=idempotent#idempotent"),
+        ("retry", "broadcast-3c.html"),
+        ("gossip", "epidemics.html"),
+    ] {
+        let page = browser.page(View::DESK).await?;
+        open_search(&page).await?;
+        page.run(&format!(
+            "document.activeElement.value = '{term}'; \
+             document.activeElement.dispatchEvent(new Event('keyup', {{ bubbles: true }}))"
+        ))
+        .await?;
+        page.wait_for(&format!("{RESULTS}.length > 0")).await?;
+        let results: Vec<String> = page.evaluate(RESULTS).await?;
+        assert!(results.iter().take(5).any(|result| result.contains(address)), "{results:#?}");
         page.close().await?;
     }
     Ok(())
