@@ -20,6 +20,8 @@ crate::tests![
     playing_leaves_time_to_read_each_caption,
     a_single_value_has_the_colour_of_the_legend,
     a_listing_is_copied_as_it_is_written,
+    a_page_names_the_next_one,
+    the_keyboard_opens_and_unfolds_the_sidebar,
     compared_replays_are_side_by_side,
     the_sidebar_unfolds_only_the_current_part,
     a_theme_that_the_book_does_not_have_is_replaced,
@@ -290,6 +292,33 @@ async fn a_listing_is_copied_as_it_is_written(browser: &Browser) -> Result<()> {
     let page = open_page(browser, View::DESK, "echo").await?;
     let copied: String = page.evaluate(COPY).await?;
     assert!(copied.starts_with("impl Handler") && source.contains(&copied), "{copied}");
+    page.close().await
+}
+
+async fn a_page_names_the_next_one(browser: &Browser) -> Result<()> {
+    let page = open_page(browser, View::DESK, "broadcast-3b").await?;
+    let next: String =
+        page.evaluate("document.querySelector('.neighbour.next').textContent").await?;
+    assert_eq!(next, "Next Broadcast 3c: retries");
+    page.close().await
+}
+
+async fn the_keyboard_opens_and_unfolds_the_sidebar(browser: &Browser) -> Result<()> {
+    const QUORUMS: &str =
+        "document.querySelector('.sidebar a[href$=\"quorum.html\"]').checkVisibility()";
+    let page = open_page(browser, View::PHONE, "setup").await?;
+    for expected in [".skip-link", "#mdbook-sidebar-toggle"] {
+        page.press("Tab").await?;
+        page.wait_for(&format!("document.activeElement.matches('{expected}')")).await?;
+    }
+    page.press("Enter").await?;
+    page.wait_for("document.activeElement.matches('.sidebar a.active')").await?;
+    page.run("document.querySelector('[aria-label=\"Contents of IV. Consensus\"]').focus()")
+        .await?;
+    assert!(!page.evaluate::<bool>(QUORUMS).await?);
+    page.press(" ").await?;
+    page.wait_for(QUORUMS).await?;
+    page.run("localStorage.clear()").await?;
     page.close().await
 }
 
