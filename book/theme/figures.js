@@ -66,18 +66,22 @@
     const output = mark => element('div', { class: 'output' }, take(mark));
 
     function picture(mark) {
-        const image = take(mark).querySelector('img');
+        const block = take(mark);
+        // The builder has put a picture with links into the page.
+        const made = element('figure', { class: 'picture' }, block.querySelector('svg') ?? frameOf(block.querySelector('img')));
+        if (mark.nextElementSibling?.firstChild?.nodeName === 'EM' && mark.nextElementSibling.childNodes.length === 1) {
+            made.append(element('figcaption', {}, ...take(mark).firstChild.childNodes));
+        }
+        return made;
+    }
+
+    function frameOf(image) {
         // A picture that is nearly as narrow as a phone stays legible if it shrinks to fit.
         const fit = () => image.style.setProperty('--legible-width', `${image.naturalWidth > 400 ? image.naturalWidth : 0}px`);
         image.addEventListener('load', fit);
         fit();
         // A wide picture scrolls by itself, so the keyboard must be able to focus it.
-        const frame = element('div', { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': image.alt }, image);
-        const made = element('figure', { class: 'picture' }, frame);
-        if (mark.nextElementSibling?.firstChild?.nodeName === 'EM' && mark.nextElementSibling.childNodes.length === 1) {
-            made.append(element('figcaption', {}, ...take(mark).firstChild.childNodes));
-        }
-        return made;
+        return element('div', { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': image.alt }, image);
     }
 
     /** The JSON in the next comment, as a script. */

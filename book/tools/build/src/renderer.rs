@@ -1,10 +1,12 @@
-//! A wrapper around mdBook's HTML renderer that outputs only the pages and their assets.
+//! A wrapper around mdBook's HTML renderer that outputs only the pages and their assets, and completes the pages.
 
 use std::fs;
+use std::path::Path;
 
 use mdbook_html::HtmlHandlebars;
 use mdbook_renderer::{RenderContext, Renderer};
 
+use crate::additions;
 use crate::files::files;
 
 /// Replaces mdBook's HTML renderer.
@@ -29,6 +31,15 @@ impl Renderer for Pages {
             let copy = context.destination.join(file.strip_prefix(&source)?);
             fs::create_dir_all(copy.with_file_name(""))?;
             fs::copy(file, copy)?;
+        }
+
+        let repository = context.config.html_config().and_then(|html| html.git_repository_url);
+        let chapters = context.book.chapters().filter_map(|chapter| chapter.path.as_deref());
+        // mdBook also writes the first chapter to `index.html`.
+        for chapter in chapters.chain([Path::new("index")]) {
+            let page = context.destination.join(chapter).with_extension("html");
+            let html = fs::read_to_string(&page)?;
+            fs::write(page, additions::complete(&html, &source, repository.as_deref())?)?;
         }
         Ok(())
     }

@@ -61,6 +61,34 @@ fn a_trace_is_inlined_into_the_built_page() {
 }
 
 #[test]
+fn links_to_source_files_become_folded_listings_that_the_search_ignores() {
+    let page =
+        "# Page\n\n<!-- source echo -->\nThe source of `echo`: [lib.rs](../../echo/src/lib.rs).\n";
+    let repository = Repository::with_page(page).with("echo/src/lib.rs", "struct Zebra<T>(\nT);\n");
+    let index = build(&repository.book(), None).unwrap();
+    let html = fs::read_to_string(&index).unwrap();
+    assert!(html.contains("<summary>The source of <code>echo</code>: 2 lines</summary>"));
+    assert!(html.contains("struct Zebra&lt;T&gt;(") && !html.contains("href=\"../"), "{html}");
+
+    let mut files = fs::read_dir(index.with_file_name("")).unwrap().flatten();
+    let search = files.find(|file| file.file_name().to_string_lossy().starts_with("searchindex"));
+    let search = fs::read_to_string(search.unwrap().path()).unwrap();
+    assert!(search.contains("The source of") && !search.contains("Zebra"), "{search}");
+}
+
+#[test]
+fn only_a_picture_with_links_becomes_part_of_its_page() {
+    let page = "<!-- picture a.svg -->\n![A](pictures/a.svg)\n\n<!-- picture b.svg -->\n![B](pictures/b.svg)\n";
+    let linked = r#"<svg><a href="page.html"><text>a</text></a></svg>"#;
+    let repository = Repository::with_page(page)
+        .with("book/src/pictures/a.svg", linked)
+        .with("book/src/pictures/b.svg", "<svg></svg>");
+    let html = fs::read_to_string(build(&repository.book(), None).unwrap()).unwrap();
+    assert!(html.contains(linked) && !html.contains("pictures/a.svg"), "{html}");
+    assert!(html.contains(r#"src="pictures/b.svg""#), "{html}");
+}
+
+#[test]
 fn sections_of_existing_and_removed_pages_are_redirected() {
     let config = "[output.html.redirect]
         '/page.html#old' = 'page.html#page'

@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use crate::block::SOURCE_LINKS;
+
 /// A part of a page.
 pub enum Part {
     /// A handwritten line. `code` is true inside a fenced code block, including the fences.
@@ -85,10 +87,11 @@ fn mark(lines: &[&str], first: usize) -> Result<Mark, Fault> {
     let mut place = last + 1..last + 1;
     while is_filled(&place.end) {
         let (index, text) = (place.end, lines[place.end]);
-        // A block may start with one line that isn't code: a caption, a picture, or an mdBook `#include` comment.
-        // The rest of the block must be fenced code, except in a table.
+        // A block may start with one line that isn't code: a caption, a picture, links to source files, or an mdBook
+        // `#include` comment. The rest of the block must be fenced code, except in a table.
         let is_caption = lines.get(index + 1).is_some_and(|next| fence(next).is_some());
-        let is_own = is_caption || text.starts_with("![") || text.starts_with("<!-- {");
+        let is_own = is_caption
+            || ["![", SOURCE_LINKS, "<!-- {"].iter().any(|start| text.starts_with(start));
         place.end = match end_of_code(lines, index)? {
             Some(end) => end,
             None if is_table && text.starts_with('|') => index + 1,

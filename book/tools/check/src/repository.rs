@@ -61,4 +61,15 @@ impl Repository {
         paths.sort();
         paths
     }
+
+    /// Like [`files`](Repository::files), followed by the files of each subfolder.
+    pub fn files_below(&self, folder: &str, ending: &str) -> Vec<String> {
+        let mut paths = self.files(folder, ending);
+        for entry in self.files(folder, "") {
+            if self.root.join(&entry).is_dir() {
+                paths.extend(self.files_below(&format!("{entry}/"), ending));
+            }
+        }
+        paths
+    }
 }

@@ -74,7 +74,7 @@ fn every_request_and_response_appears_in_a_snapshot() {
 }
 
 #[test]
-fn every_chapter_names_the_diff_of_its_stage() {
+fn every_chapter_names_the_diff_of_its_stage_and_links_to_its_source() {
     let workspace = workspace();
     let mut missing = vec![];
     for stage in stages(&workspace) {
@@ -84,6 +84,14 @@ fn every_chapter_names_the_diff_of_its_stage() {
         let command = format!("make diff MODULE={stage}");
         if !text.split(['`', '\n']).any(|code| code == command) {
             missing.push(format!("{chapter}.md must mention `{command}`"));
+        }
+        // Inside a folded answer, the source would be two clicks away.
+        let mark = format!("<!-- source {stage} -->");
+        let is_unfolded = |before: &str| {
+            before.matches("<details>").count() == before.matches("</details>").count()
+        };
+        if !text.split_once(&mark).is_some_and(|(before, _)| is_unfolded(before)) {
+            missing.push(format!("{chapter}.md must have `{mark}`, outside any <details>"));
         }
     }
     assert!(missing.is_empty(), "{}", missing.join("\n"));

@@ -7,11 +7,13 @@ mod mutation;
 mod output;
 mod picture;
 mod replay;
+mod source;
 
 use crate::page::{Fault, Mark};
 use crate::repository::{PICTURES, Repository, TRACES};
 
 pub use replay::INCLUDE_TRACE;
+pub use source::SOURCE_LINKS;
 
 /// Whether the mark's content is produced by a test, rather than read from the repository's files.
 pub fn is_kept(mark: &Mark) -> bool {
@@ -44,13 +46,14 @@ pub fn asset(mark: &Mark, made: &str) -> Option<(String, String)> {
 pub fn of_files(mark: &Mark, repository: &Repository) -> Result<String, Fault> {
     match mark.kind.as_str() {
         "listing" => listing::listing(mark, repository),
+        "source" => without_callouts(mark, source::source(mark, repository)),
         "diff" => diff::diff(mark, repository),
         "file" => without_callouts(mark, output::file(mark, repository)),
         "mutation" => without_callouts(mark, mutation::mutation(mark, repository)),
         "omission" => without_callouts(mark, mutation::omission(mark, repository)),
         "broken" => without_callouts(mark, mutation::broken(mark, repository)),
         kind => {
-            let kinds = "output, table, picture, replay, lab, listing, diff, file, mutation, omission, broken";
+            let kinds = "output, table, picture, replay, lab, listing, source, diff, file, mutation, omission, broken";
             Err((mark.line, format!("there is no mark `{kind}`. There are: {kinds}")))
         }
     }

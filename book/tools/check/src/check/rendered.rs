@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use regex::Regex;
 
-use crate::block::INCLUDE_TRACE;
+use crate::block::{INCLUDE_TRACE, SOURCE_LINKS};
 use crate::page::Fault;
 use crate::repository::{PAGES, Repository};
 
@@ -16,6 +16,9 @@ use crate::repository::{PAGES, Repository};
 pub fn faults(page: &str, text: &str, repository: &Repository) -> Vec<Fault> {
     let Rendered { links, mut wrong, .. } = Rendered::of(text);
     for (offset, link) in links.into_iter().filter(|(_, link)| !is_external(link)) {
+        if is_in_source_block(text, offset) {
+            continue;
+        }
         if let Some(why) = broken(&link, page, repository) {
             wrong.push((offset, format!("the link {link} is broken: {why}")));
         }
@@ -38,6 +41,13 @@ pub fn ids(text: &str) -> BTreeSet<String> {
 /// The targets of a page's links, in order.
 pub fn links(text: &str) -> Vec<String> {
     Rendered::of(text).links.into_iter().map(|(_, link)| link).collect()
+}
+
+/// Whether `offset` is in the block of a `source` mark, whose links are generated from the files that exist.
+fn is_in_source_block(text: &str, offset: usize) -> bool {
+    let mut lines = text[..offset].rsplit('\n');
+    lines.next().is_some_and(|line| line.starts_with(SOURCE_LINKS))
+        && lines.next().is_some_and(|line| line.starts_with("<!-- source "))
 }
 
 fn is_external(address: &str) -> bool {

@@ -201,3 +201,22 @@ fn a_wrong_mark_is_named_with_its_line() {
         with_page(&format!("<!-- {mark} -->\n")).fails_with(problem);
     }
 }
+
+#[test]
+fn a_source_mark_links_to_every_file_of_a_stage_with_the_server_first() {
+    let repository = with_page("<!-- source echo -->\n")
+        .with("echo/src/main.rs", "")
+        .with("echo/src/a.rs", "")
+        .with("echo/src/a/b.rs", "");
+    let links = "[lib.rs](../../echo/src/lib.rs), [a.rs](../../echo/src/a.rs), \
+                 [a/b.rs](../../echo/src/a/b.rs), [main.rs](../../echo/src/main.rs)";
+    let expected = format!("<!-- source echo -->\nThe whole source of `echo`: {links}.\n");
+    assert_eq!(repository.accepted(), expected);
+    with_page("<!-- source ehco -->\n").fails_with("there is no stage ehco");
+}
+
+#[test]
+fn only_a_source_mark_may_link_to_a_file_outside_the_book() {
+    with_page("The whole source of `echo`: [lib.rs](../../echo/src/lib.rs).\n")
+        .fails_with("the built book has only what is in book/src/");
+}

@@ -20,6 +20,7 @@ crate::tests![
     playing_leaves_time_to_read_each_caption,
     a_single_value_has_the_colour_of_the_legend,
     a_listing_is_copied_as_it_is_written,
+    one_click_shows_the_whole_source_of_a_stage,
     a_page_names_the_next_one,
     the_keyboard_opens_and_unfolds_the_sidebar,
     compared_replays_are_side_by_side,
@@ -292,6 +293,16 @@ async fn a_listing_is_copied_as_it_is_written(browser: &Browser) -> Result<()> {
     let page = open_page(browser, View::DESK, "echo").await?;
     let copied: String = page.evaluate(COPY).await?;
     assert!(copied.starts_with("impl Handler") && source.contains(&copied), "{copied}");
+    page.close().await
+}
+
+async fn one_click_shows_the_whole_source_of_a_stage(browser: &Browser) -> Result<()> {
+    const SHOWN: &str = "[...document.querySelectorAll('.source pre > code')]
+        .filter((code) => code.checkVisibility()).map((code) => code.textContent)";
+    let path = concat!(env!("CARGO_WORKSPACE_DIR"), "/book/stages/raft-log/src/raft.rs");
+    let page = open_page(browser, View::DESK, "raft-log").await?;
+    page.click(".source > summary").await?;
+    assert!(page.evaluate::<Vec<String>>(SHOWN).await?.contains(&fs::read_to_string(path)?));
     page.close().await
 }
 
