@@ -64,7 +64,7 @@ fn every_simulation_on_a_page_is_run_by_a_test() {
 /// Otherwise a block would stay on its page, unchecked, after its test is gone.
 #[test]
 fn every_output_on_a_page_is_named_by_a_test() {
-    let tests = sources("book/tools/runs/tests");
+    let tests = sources("book/tools/runs/tests") + &sources("book/tools/check/tests/map");
     let mut names = Book::here().kept_names().unwrap_or_else(|why| panic!("{why}"));
     for mutation in mutations::ALL {
         names.remove(&format!("mutation-{}.txt", mutation.name));

@@ -21,6 +21,7 @@ crate::tests![
     a_single_value_has_the_colour_of_the_legend,
     a_listing_is_copied_as_it_is_written,
     one_click_shows_the_whole_source_of_a_stage,
+    the_map_leads_to_the_chapters,
     a_page_names_the_next_one,
     the_keyboard_opens_and_unfolds_the_sidebar,
     compared_replays_are_side_by_side,
@@ -304,6 +305,12 @@ async fn one_click_shows_the_whole_source_of_a_stage(browser: &Browser) -> Resul
     page.click(".source > summary").await?;
     assert!(page.evaluate::<Vec<String>>(SHOWN).await?.contains(&fs::read_to_string(path)?));
     page.close().await
+}
+
+async fn the_map_leads_to_the_chapters(browser: &Browser) -> Result<()> {
+    let page = open_page(browser, View::PHONE, "index").await?;
+    page.click(".map a[href='raft-log.html'] .name").await?;
+    page.wait_for_redirect("/raft-log.html").await
 }
 
 async fn a_page_names_the_next_one(browser: &Browser) -> Result<()> {
