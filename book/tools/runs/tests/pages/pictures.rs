@@ -30,8 +30,9 @@ const STAIRCASE: &str =
     "make simulate MODULE=broadcast-3c FLAGS=\"--rate 1 --latency 100\" SEED=613";
 
 /// The pictures that show an idea, and not a run. They are edited in `book/src/pictures`.
-const DRAWINGS: [&str; 14] = [
+const DRAWINGS: [&str; 15] = [
     "three-nodes.svg",
+    "pieces.svg",
     "no-reply.svg",
     "stable-values.svg",
     "spanning-trees.svg",
