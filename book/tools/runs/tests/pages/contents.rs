@@ -11,14 +11,15 @@ fn pages() -> Vec<(String, String)> {
     book.pages().into_iter().map(|path| (path.clone(), book.read(&path).unwrap())).collect()
 }
 
+/// A replay is not enough, because plain Markdown shows only its captions.
 #[test]
-fn every_chapter_has_a_picture_or_a_replay() {
+fn every_chapter_has_a_picture() {
     let mut chapters = pages();
     chapters.retain(|(_, text)| text.contains("\n## Your turn\n"));
     assert!(chapters.len() >= STAGES.len(), "only {} chapters", chapters.len());
-    chapters.retain(|(_, text)| !text.contains("<!-- picture ") && !text.contains("<!-- replay "));
+    chapters.retain(|(_, text)| !text.contains("<!-- picture "));
     let paths: Vec<&String> = chapters.iter().map(|(path, _)| path).collect();
-    assert!(paths.is_empty(), "these chapters need a picture or a replay: {paths:?}");
+    assert!(paths.is_empty(), "these chapters need a picture: {paths:?}");
 }
 
 /// The built book can't link to files outside it, so it names them, and the check of links doesn't see that.

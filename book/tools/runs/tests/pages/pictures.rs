@@ -30,7 +30,7 @@ const STAIRCASE: &str =
     "make simulate MODULE=broadcast-3c FLAGS=\"--rate 1 --latency 100\" SEED=613";
 
 /// The pictures that show an idea, and not a run. They are edited in `book/src/pictures`.
-const DRAWINGS: [&str; 15] = [
+const DRAWINGS: [&str; 20] = [
     "three-nodes.svg",
     "pieces.svg",
     "no-reply.svg",
@@ -39,6 +39,10 @@ const DRAWINGS: [&str; 15] = [
     "consumer-offsets.svg",
     "write-cycle.svg",
     "held-back.svg",
+    "heartbeat-counters.svg",
+    "replication-lag.svg",
+    "in-sync-replicas.svg",
+    "fencing-token.svg",
     "majorities.svg",
     "paxos-phases.svg",
     "raft-roles.svg",
@@ -46,6 +50,7 @@ const DRAWINGS: [&str; 15] = [
     "raft-results-table.svg",
     "one-follower.svg",
     "two-majorities.svg",
+    "moving-table.svg",
 ];
 
 /// The window of the run of `command`, in milliseconds.
