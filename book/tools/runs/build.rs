@@ -52,11 +52,18 @@ const POLICIES: [(&str, &str, &[Edit]); 10] = [
     ("busy_long_without_jitter", BUSY, &[ALWAYS_LONG, NO_JITTER]),
 ];
 
-/// The source of the experiment on epidemics, and the edits that turn off one direction of its gossip.
+/// The source of the experiment on epidemics, and the edits that make its variants.
 const EPIDEMIC: &str = "book/solutions/epidemic.rs";
-const DIRECTIONS: [(&str, Edit); 2] = [
-    ("push_only", ("PULL: bool = true", "PULL: bool = false")),
-    ("pull_only", ("PUSH: bool = true", "PUSH: bool = false")),
+const NO_PULL: Edit = ("PULL: bool = true", "PULL: bool = false");
+const NO_PUSH: Edit = ("PUSH: bool = true", "PUSH: bool = false");
+const CHOOSE_ONCE: [Edit; 2] = [
+    ("let peer = &peers[self.node.random_range(0..peers.len())];", ""),
+    ("loop {", "let peer = &peers[self.node.random_range(0..peers.len())]; loop {"),
+];
+const EPIDEMICS: [(&str, &[Edit]); 3] = [
+    ("push_only", &[NO_PULL]),
+    ("pull_only", &[NO_PUSH]),
+    ("fixed_peer", &[NO_PULL, CHOOSE_ONCE[0], CHOOSE_ONCE[1]]),
 ];
 
 /// The source of stage 3e, the line that sets its interval, and the intervals to try (in ms).
@@ -186,10 +193,10 @@ fn generate_intervals() -> Result<(), String> {
 
 fn generate_epidemics() -> Result<(), String> {
     let mut modules = String::new();
-    for (name, edit) in DIRECTIONS {
+    for (name, edits) in EPIDEMICS {
         modules += &format!(
             "#[allow(unused, clippy::all)]\nmod {name} {{\n{}}}\n",
-            edited(EPIDEMIC, &[edit])?
+            edited(EPIDEMIC, edits)?
         );
     }
     write("epidemics.rs", &modules)

@@ -1,11 +1,15 @@
 //! The experiment on the page about epidemics.
 
 use book_check::Book;
+use book_runs::make::leave_out_set_up;
 use book_runs::servers::named;
 use runner::cluster::tasks::Program;
 use workbench::Verdict;
+use workbench::report::message_window::Window;
+use workbench::report::replay::trace;
 use workbench::simulation::JudgedRun;
 use world::endpoint::Endpoint;
+use world::time::Time;
 
 use crate::line_chart::{Axis, LineChart};
 use crate::{keep, small_runs};
@@ -97,6 +101,24 @@ fn push_and_pull_together_are_faster_than_either() {
 }
 
 #[test]
+fn the_replay_of_push_has_the_counts_of_its_captions() {
+    let push = Spreading::of(Program::of::<push_only::Server>(), "one-value", 100, 0.0);
+    let informed =
+        [1, 3, 5, 7, 10, 11, 12].map(|round| push.informed_before((round + 1) * ROUND_MILLIS));
+    assert_eq!(informed, [2, 8, 25, 58, 98, 99, 100]);
+    let mut window = push.run.window(Window { from: Time::ZERO, to: Time::from_millis(1290) });
+    leave_out_set_up(&mut window);
+    keep("trace-epidemic.json", &trace(&window));
+}
+
+#[test]
+fn pushing_to_a_fixed_peer_informs_few_nodes() {
+    let fixed = Spreading::of(Program::of::<fixed_peer::Server>(), "one-value", 100, 0.0);
+    assert_eq!(fixed.informed_before(i64::MAX), 18, "the number in the exercise's solution");
+    assert_eq!(fixed.run.results.verdict, Verdict::Invalid);
+}
+
+#[test]
 fn more_nodes_and_lost_messages_cost_only_a_few_rounds() {
     let rounds = |nodes, loss| Spreading::of(named("epidemic"), "one-value", nodes, loss).rounds();
     let [small, medium, large] = [25, 100, 1000].map(|nodes| rounds(nodes, 0.0));
@@ -120,7 +142,7 @@ fn a_star_is_cheaper_than_gossip_but_depends_on_its_root() {
     let total = healthy.each_ref().map(|run| run.sent.iter().sum());
     let busiest = healthy.each_ref().map(|run| *run.sent.iter().max().expect("a node"));
     let informed = cut.each_ref().map(|run| run.informed_before(1000));
-    let mut table = "| | star | push-pull |\n|---|--:|--:|\n".to_owned();
+    let mut table = "| measure | star | push-pull |\n|---|--:|--:|\n".to_owned();
     for (label, [star, gossip]) in [
         ("time to inform every node, in ms", time),
         ("messages between nodes in the first second", total),
