@@ -9,10 +9,11 @@ use crate::make;
 
 /// Mutations that fail only in large runs. Some IDs need many operations to collide, and which messages
 /// are lost depends on how many were sent before. An overload needs more than a second of work.
-const NEED_MANY: [&str; 6] = [
+const NEED_MANY: [&str; 7] = [
     "ids-no-separator",
     "ids-random-32-bits",
     "restart-blocks",
+    "counter-retries-timeouts",
     "log-retries-all",
     "eager-retries",
     "overload-large-window",
