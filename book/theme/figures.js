@@ -20,7 +20,8 @@
         return element('a', { class: 'callout', id, href: `#${target}`, title, 'data-number': number }, sign);
     }
 
-    /** Gives each line an element. The style sheet adds a diff's signs, so that highlight.js sees only Rust. */
+    /** Gives each line an element that knows its indentation, for wrapping.
+        The style sheet adds a diff's signs, so that highlight.js sees only Rust. */
     function splitIntoLines(code, figure) {
         const isDiff = code.classList.replace('language-diff', 'language-rust');
         const link = sign => callout(sign, figure, 'code', 'note', 'the explanation of this line');
@@ -28,7 +29,8 @@
             const change = isDiff && { '+': 'added', '-': 'removed', '…': 'gap' }[line[0]];
             const pieces = line.slice(isDiff ? 1 : 0).split(/([①-⑳])/);
             const linked = pieces.map((piece, place) => place % 2 ? link(piece) : piece);
-            return element('span', { class: `line ${change || ''}` }, ...linked, '\n');
+            const style = `--indent: ${pieces[0].search(/\S|$/)}ch`;
+            return element('span', { class: `line ${change || ''}`, style }, ...linked, '\n');
         }));
         hljs.highlightBlock(code);
     }
@@ -64,18 +66,22 @@
     const output = mark => element('div', { class: 'output' }, take(mark));
 
     function picture(mark) {
-        const image = take(mark).querySelector('img');
+        const block = take(mark);
+        // The builder has put a picture with links into the page.
+        const made = element('figure', { class: 'picture' }, block.querySelector('svg') ?? frameOf(block.querySelector('img')));
+        if (mark.nextElementSibling?.firstChild?.nodeName === 'EM' && mark.nextElementSibling.childNodes.length === 1) {
+            made.append(element('figcaption', {}, ...take(mark).firstChild.childNodes));
+        }
+        return made;
+    }
+
+    function frameOf(image) {
         // A picture that is nearly as narrow as a phone stays legible if it shrinks to fit.
         const fit = () => image.style.setProperty('--legible-width', `${image.naturalWidth > 400 ? image.naturalWidth : 0}px`);
         image.addEventListener('load', fit);
         fit();
         // A wide picture scrolls by itself, so the keyboard must be able to focus it.
-        const frame = element('div', { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': image.alt }, image);
-        const made = element('figure', { class: 'picture' }, frame);
-        if (mark.nextElementSibling?.firstChild?.nodeName === 'EM' && mark.nextElementSibling.childNodes.length === 1) {
-            made.append(element('figcaption', {}, ...take(mark).firstChild.childNodes));
-        }
-        return made;
+        return element('div', { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': image.alt }, image);
     }
 
     /** The JSON in the next comment, as a script. */
@@ -100,8 +106,8 @@
     function replay(mark) {
         const quotation = take(mark);
         const label = quotation.querySelector('p').textContent.replace('Replay. ', '');
-        const options = Object.fromEntries([...mark.data.matchAll(/(at|clock)=(\S+)/g)].map(found => found.slice(1)));
-        const player = element('run-replay', { label, ...options }, dataOf(mark));
+        const options = Object.fromEntries([...mark.data.matchAll(/(at|clock|controls)=(\S+)/g)].map(found => found.slice(1)));
+        const player = element('run-replay', { label, controls: 'folded', ...options }, dataOf(mark));
         const captions = [...quotation.querySelectorAll('li')].map(({ childNodes: [time, ...words] }) =>
             element('li', { 'data-at': parseFloat(time.textContent) }, element('b', {}, time.textContent), ...words));
         if (captions.length) {
@@ -145,4 +151,9 @@
             linkNote(node, explained);
         }
     }
+
+    document.querySelectorAll('pre > code.language-sh').forEach(code => splitIntoLines(code));
+
+    // mdBook's copy button calls this function. Its own version would copy the callouts, and an empty line after each line.
+    window.playground_text = block => block.querySelector('code').textContent.replace(/ (\/\/|#)( [①-⑳])+$/gm, '');
 })();

@@ -6,6 +6,8 @@
 // A move that breaks the guarantee is not announced at once. The board plays to the violation, and withholds the verdict
 // until the clock gets there, whether by playing, by stepping or by Skip.
 
+const TOO_LATE = "Too late: the value has already spread.";
+
 /** The range of the picture's height, however low or high the window is. */
 const MIN_PICTURE_HEIGHT = 280, MAX_PICTURE_HEIGHT = 540;
 
@@ -57,7 +59,7 @@ class Board {
     clock.addEventListener("change", () => {
       // A moving picture is a little late, so that every message is seen. What can be clicked must be exact.
       if (!clock.isPlaying && !clock.delivery && clock.still?.from !== clock.time) clock.stopAt(toMillisecond(clock.time));
-      this.picture.followed = undefined;
+      if (this.picture.followed !== undefined) this.picture.follow(undefined);
       this.menu.close();
       this.repaint();
       if (this.onViolation && clock.time + MOMENT >= this.run.violationAt) this.reveal();
@@ -126,6 +128,18 @@ class Board {
     if (time < this.clock.time) this.status.append(" ", back);
   }
 
+  /** The state at the clock's time. The picture only catches up in the next frame, and a key may be pressed before that. */
+  get currentState() {
+    this.picture.state.follow(this.clock);
+    return this.picture.state;
+  }
+
+  /** Whether the run broadcasts a single value, and every node has it by now. */
+  get hasValueSpread() {
+    const { run, currentState: state } = this;
+    return run.trace.values.length === 1 && run.names.every((_, node) => state.knows(node, 0));
+  }
+
   /** Shows no run and no verdict. */
   clear() {
     this.run = this.onViolation = undefined;
@@ -164,7 +178,7 @@ class Board {
 
   look(time, value) {
     this.clock.seek(time);
-    this.picture.followed = this.picture.state.placeOf.get(value);
+    this.picture.follow(this.picture.state.placeOf.get(value));
     this.picture.stage.scrollIntoView({ block: "nearest" });
   }
 
