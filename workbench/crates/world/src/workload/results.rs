@@ -296,7 +296,7 @@ fn count_completed(history: &History, kind: &str) -> usize {
 
 impl Results {
     /// Adds the checks that ask whether the run has shown anything. They would only distract from another failure.
-    fn requiring_evidence(mut self, input: &Input, needs_each_kind: bool) -> Results {
+    fn requiring_evidence(mut self, input: &Input, is_liveness_without_churn: bool) -> Results {
         if self.verdict != Verdict::Invalid {
             self.add(Serving::check(input));
         }
@@ -310,7 +310,7 @@ impl Results {
         if self.verdict == Verdict::Valid {
             self.add(Untested::check(input));
         }
-        self.add(Answers::check(input, self.verdict, needs_each_kind));
+        self.add(Answers::check(input, self.verdict, is_liveness_without_churn));
         if self.verdict == Verdict::Valid {
             self.add(Untested::vacuous(input.history));
         }

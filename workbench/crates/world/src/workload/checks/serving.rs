@@ -4,7 +4,8 @@
 //!    other response, or an error about the data. `record::classification` defines both.
 //! 2. After the faults, no client may give up on its final requests, and each kind of request must succeed: somewhere,
 //!    or at every node, as `--must-serve` says. If the data can run out, a kind that has succeeded may now be refused.
-//! 3. An *answer* is a success, or a refusal of a kind that also has successes, within a third of the main phase.
+//! 3. An *answer* is a success or a refusal, within a third of the main phase, or within a second if that is longer.
+//!    In a custom workload, a refusal counts only if its kind also has successes.
 //! 4. A run was *served* if half of each kind was answered, each third of the main phase had an answer, and each node
 //!    that must serve had half of its share of the successes. Planned requests count even if a node held them up.
 //!    At least ten must have been sent. Unless the data can run out, each kind of final request needs a success too.

@@ -379,9 +379,9 @@ impl<'a> ValueReads<'a> {
 fn misses(missing: &[MissingValue], nodes: &NodeNames) -> BTreeMap<Miss, Time> {
     let mut misses = BTreeMap::new();
     for MissingValue { value, lacking, .. } in missing {
-        for lacking in lacking {
-            if let Some(miss) = lacking.miss(*value, nodes) {
-                misses.insert(miss, lacking.read);
+        for node in lacking {
+            if let Some(miss) = node.miss(*value, nodes) {
+                misses.insert(miss, node.read);
             }
         }
     }
