@@ -127,9 +127,14 @@ def run(command: str) -> Terminal:
 
 def paste_solution(challenge: str, stage: str) -> None:
     ours = Path(challenge) if Path(challenge).is_dir() else Path("book/stages", challenge)
-    for file in (ours / "src").glob("*.rs"):
-        if file.name != "main.rs":
-            shutil.copyfile(file, Path(stage, "src", file.name))
+    shutil.copytree(
+        ours / "src",
+        Path(stage, "src"),
+        ignore=shutil.ignore_patterns("main.rs"),
+        # The default would keep each file's old modification time, which an editor doesn't.
+        copy_function=shutil.copyfile,
+        dirs_exist_ok=True,
+    )
 
 
 def workload_of(challenge: str) -> str:
