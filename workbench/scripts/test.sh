@@ -57,15 +57,23 @@ test_stage() {
         unset RUST_TEST_NOCAPTURE
         summarise "the tests of $folder"
     fi
-    if contains "$failing_stages" "$folder"; then
+    # Whoever sets a variable such as CHALLENGE= or SEED= wants a verdict, whatever the stage is called.
+    if contains "$failing_stages" "$folder" && contains "MODULE STAGE" "${3:-MODULE}"; then
         result=skipped
-        summarise "the challenge of $folder, which the book makes it fail"
-    elif make_program --assess "$@"; then
-        result=passed
-        summarise "the challenge of $folder"
+        summarise "the challenge of $folder: the book makes this server fail"
     else
-        fail $? "the challenge of $folder"
+        assess "$@"
     fi
+}
+
+assess() {
+    code=0
+    make_program --assess "$@" || code=$?
+    case $code in
+    0) result=passed && summarise "the challenge of $folder" ;;
+    3) result=partial && summarise "the challenge of $folder: it passes, but not all checks ran as written" ;;
+    *) fail "$code" "the challenge of $folder" ;;
+    esac
 }
 
 # fail STATUS WHAT

@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use workbench_make::own_stage::{OutdatedChecker, has_opted_out};
+use workbench_make::own_stage::{OutdatedChecker, has_opted_out, has_rule_tests};
 use workbench_make::workspace::{FlagsFor, StageCrate};
 use workbench_make::{Invocation, Variable};
 use world::error::Error;
@@ -84,8 +84,9 @@ pub struct Requirements {
     pub listed: Option<String>,
     /// Each way in which these requirements fall short of the challenge.
     gaps: Vec<Gap>,
-    /// Whether the stage's author has deleted its rule tests, to say that its protocol isn't the chapter's.
-    has_opted_out: bool,
+    /// The checks that the stage doesn't get, such as `rule tests`. It can meet its challenge without them, because its
+    /// protocol needn't be the chapter's.
+    waived: Option<&'static str>,
 }
 
 #[derive(Debug)]
@@ -109,7 +110,7 @@ impl Assignment {
             title: None,
             listed: None,
             gaps: vec![],
-            has_opted_out: false,
+            waived: None,
         };
         if let Some(name) = &self.challenge {
             self.add_challenge(&mut requirements, name)?;
@@ -217,10 +218,19 @@ fn has_workload(stage: &str) -> bool {
 impl Requirements {
     fn add_checkpoints(&mut self, challenge: &str, is_changed: bool) -> Result<(), Error> {
         if let Some(stage) = self.subject.stage() {
-            self.has_opted_out =
-                has_opted_out(Path::new(""), &StageCrate::find(Path::new(""), stage));
+            let root = Path::new("");
+            let stage = StageCrate::find(root, stage);
+            if has_opted_out(root, &stage) {
+                self.waived = Some("checkpoints and rule tests");
+                return Ok(());
+            }
+            if has_rule_tests(root, &StageCrate::find(root, challenge))
+                && !has_rule_tests(root, &stage)
+            {
+                self.waived = Some("rule tests");
+            }
         }
-        if self.has_opted_out || !Checkpoint::exists_for(challenge)? {
+        if !Checkpoint::exists_for(challenge)? {
             return Ok(());
         }
         if is_changed {
@@ -264,12 +274,19 @@ impl Requirements {
                 "{name} passes {seeds} of {challenge}. That isn't the whole challenge: {gaps}."
             );
         }
-        if self.has_opted_out {
-            return format!(
-                "{name} meets {challenge} with {seeds}, without its checkpoints and rule tests."
-            );
-        }
-        format!("{name} meets {challenge} with {seeds}.")
+        format!("{name} meets {challenge} with {seeds}{}.", self.describe_waiver())
+    }
+
+    /// Words to append to "meets", such as `, without its rule tests`. They are usually empty.
+    pub fn describe_waiver(&self) -> String {
+        self.waived.map(|checks| format!(", without its {checks}")).unwrap_or_default()
+    }
+
+    /// Whether a pass shows nothing, because a teacher has replaced the checker that judged it.
+    pub fn has_wrong_checker(&self) -> bool {
+        self.gaps
+            .iter()
+            .any(|gap| matches!(gap, Gap::Checker(outdated) if !outdated.is_from_course()))
     }
 
     /// A sentence for a server that has failed.

@@ -15,6 +15,9 @@ use super::subprocess::stage_program::StageProgram;
 use crate::assessment::{Assessor, Assignment, Progress, Subject, default_seeds};
 use crate::options::Options;
 
+/// The exit status if the stage has passed, but not the whole challenge. `scripts/test.sh` doesn't count it as a failure.
+const PARTIAL_PASS: u8 = 3;
+
 /// Runs a challenge's checkpoints, sweep and rule tests, until one fails
 #[derive(Args)]
 pub(super) struct AssessArguments {
@@ -35,7 +38,7 @@ pub(super) struct AssessArguments {
 }
 
 impl AssessArguments {
-    /// Prints the result. The exit status is that of a valid run if the stage passes, and otherwise of an invalid one.
+    /// Prints the result. The exit status is 0 only if the stage meets its challenge.
     pub fn run(self, terminal: Terminal) -> Result<u8, Error> {
         let AssessArguments { stage, against, seeds, flags } = self;
         let subject = Subject::Stage(stage.clone());
@@ -59,7 +62,15 @@ impl AssessArguments {
             Ok((assessment.result.is_ok(), assessor.report(&assessment).await?))
         })?;
         print(&report)?;
-        Ok(if has_passed { Verdict::Valid } else { Verdict::Invalid }.exit_status())
+        Ok(if !has_passed {
+            Verdict::Invalid.exit_status()
+        } else if requirements.has_wrong_checker() {
+            Verdict::Unknown.exit_status()
+        } else if !requirements.are_whole() {
+            PARTIAL_PASS
+        } else {
+            Verdict::Valid.exit_status()
+        })
     }
 }
 

@@ -68,8 +68,7 @@ impl ProgressArguments {
         others.retain(|stage| !assessed.contains(stage));
         if !others.is_empty() {
             let others = joined(others.iter(), "and");
-            text +=
-                &wrap("", "  ", &format!("Exercises and spare copies complete no step: {others}."));
+            text += &wrap("", "  ", &format!("Not tested here, but by `make test`: {others}."));
         }
         text
     }
@@ -187,9 +186,11 @@ impl<'a> Table<'a> {
         let progress = &StageStatus { stage, line: &self.status };
         let assessor = Assessor { requirements, seeds, candidate, progress };
         Ok(match assessor.assess().await?.result {
-            Ok(_) if requirements.are_whole() => {
-                Row { words: "meets it".to_owned(), is_met: true, advice: String::new() }
-            }
+            Ok(_) if requirements.are_whole() => Row {
+                words: format!("meets it{}", requirements.describe_waiver()),
+                is_met: true,
+                advice: String::new(),
+            },
             Ok(_) => Row {
                 words: format!("passes, but {}", requirements.describe_gaps()),
                 is_met: false,

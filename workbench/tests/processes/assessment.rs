@@ -163,7 +163,7 @@ fn no_command_says_meets_if_added_flags_turn_checks_off() {
     for output in [&answers.watch, &answers.test.stdout, &answers.progress] {
         assert_says(output, "they turn off its checkpoints");
     }
-    assert_eq!(answers.test.code, Some(0));
+    assert_eq!(answers.test.code, Some(3));
 }
 
 fn deleting_the_rule_tests_also_turns_off_the_checkpoints() {
@@ -174,7 +174,7 @@ fn deleting_the_rule_tests_also_turns_off_the_checkpoints() {
     for output in [&answers.watch, &answers.test.stdout] {
         assert_says(output, "meets small with 10 seeds, without its checkpoints and rule tests.");
     }
-    assert_says(&answers.progress, "small my-stage meets it");
+    assert_says(&answers.progress, "small my-stage meets it, without its checkpoints");
 }
 
 fn a_chapters_watch_command_gives_the_stage_its_challenge() {

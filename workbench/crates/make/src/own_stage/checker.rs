@@ -8,6 +8,7 @@ use std::path::PathBuf;
 
 use super::name::crate_name;
 use super::source::{read, rename};
+use crate::course::Course;
 use crate::shell;
 use crate::workspace::{FlagsFor, WORKLOAD_FILE, Workspace, workload_in};
 
@@ -17,6 +18,14 @@ use crate::workspace::{FlagsFor, WORKLOAD_FILE, Workspace, workload_in};
 pub struct OutdatedChecker {
     copy: PathBuf,
     original: PathBuf,
+    is_from_course: bool,
+}
+
+impl OutdatedChecker {
+    /// Whether the original is ours, and not a teacher's. An upgrade may change ours, but must not break older stages.
+    pub fn is_from_course(&self) -> bool {
+        self.is_from_course
+    }
 }
 
 /// Compares the `workload.rs` of `stage` with the one that defines `challenge`. Whitespace doesn't count.
@@ -45,7 +54,10 @@ pub fn outdated_checker(
     if words(&actual).eq(words(&expected)) {
         return None;
     }
-    Some(OutdatedChecker { copy, original })
+    let course = Course::read(workspace).ok()?;
+    let is_from_course =
+        workspace.lineage(challenge).last().and_then(|name| course.step(name)).is_some();
+    Some(OutdatedChecker { copy, original, is_from_course })
 }
 
 fn words(code: &str) -> impl Iterator<Item = &str> {

@@ -24,5 +24,5 @@ pub use new::{NewStage, workload_code};
 pub use remove::remove;
 pub use replaced::touch_replaced_files;
 #[doc(hidden)]
-pub use rule_tests::{CHALLENGE_VARIABLE, has_opted_out, rule_test_command};
+pub use rule_tests::{CHALLENGE_VARIABLE, has_opted_out, has_rule_tests, rule_test_command};
 pub(crate) use source::rename;

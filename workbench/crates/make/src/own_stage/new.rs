@@ -9,7 +9,7 @@ use super::modified;
 use super::name::{crate_name, rejection};
 use super::rule_tests::{RULE_TESTS, add_rule_tests, has_rule_tests};
 use super::source::{read, rename, write};
-use crate::course::Course;
+use crate::course::{Course, StepStatus};
 use crate::error::{MakeError, reject};
 use crate::workspace::{
     OWN_DESCRIPTION, PACKAGE_PREFIX, STARTER, Solution, StageCrate, WORKLOAD_FILE, Workspace,
@@ -57,7 +57,8 @@ impl NewStage<'_> {
         Ok(stage.next_steps(workspace, solution) + &chapter + &warning)
     }
 
-    /// Names the challenge's chapter, and the chapter's starting point if the new stage is empty instead.
+    /// Names the challenge's chapter, and the chapter's starting point if the new stage is empty instead. Warns if
+    /// the reader has pressed Enter, and then also typed the chapter's command.
     fn chapter(&self, course: &Course) -> Option<String> {
         let step = course.step(self.challenge)?;
         let mut text = format!("The chapter on that challenge is {}.\n", step.chapter);
@@ -68,6 +69,16 @@ impl NewStage<'_> {
                 "That chapter extends an earlier server. To do the same, run `make remove MODULE={}`,\n\
                  and repeat this command with FROM={from}.\n",
                 self.name
+            );
+        }
+        if let Some(from) = self.from
+            && self.name == step.stage
+            && course.status(step) == StepStatus::Faced(from)
+            && let Some(earlier) = &step.continues
+        {
+            text += &format!(
+                "{from} faces that challenge too, so `make test` checks both. To move it back, write\n\
+                 $({earlier}) in the flags of {from}/Cargo.toml.\n"
             );
         }
         Some(text)

@@ -19,7 +19,8 @@ const LIBRARY: &str = "book-rules";
 #[doc(hidden)]
 pub const CHALLENGE_VARIABLE: &str = "WORKBENCH_RULES_OF";
 
-pub(super) fn has_rule_tests(root: &Path, stage: &StageCrate) -> bool {
+#[doc(hidden)]
+pub fn has_rule_tests(root: &Path, stage: &StageCrate) -> bool {
     root.join(&stage.folder).join(RULE_TESTS).is_file()
 }
 

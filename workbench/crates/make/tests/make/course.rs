@@ -122,7 +122,9 @@ fn a_stage_counts_for_its_step_and_for_those_that_it_continues() {
 
     create(&folder.workspace(), "make new MODULE=a-copy FROM=broadcast-3d");
     assert_eq!(status(&folder, "broadcast-3d"), "a-copy");
-    create(&folder.workspace(), "make new MODULE=my-tree FROM=a-copy");
+    let created =
+        create(&folder.workspace(), "make new MODULE=my-tree FROM=a-copy CHALLENGE=broadcast-3d");
+    assert_contains(&created, "a-copy faces that challenge too");
     assert_eq!(status(&folder, "broadcast-3d"), "my-tree", "it has the chapter's name");
 }
 
@@ -193,6 +195,7 @@ fn a_copy_of_a_checker_is_outdated_once_its_original_changes() {
 
     folder.write("teacher/workload.rs", &format!("{checker}const STRICTER: bool = true;\n"));
     assert!(outdated("teacher").is_none());
+    assert!(!outdated("student").unwrap().is_from_course());
     assert_contains(
         &outdated("student").unwrap().to_string(),
         "cp teacher/workload.rs student/workload.rs",

@@ -123,9 +123,20 @@ fn a_teacher_can_choose_the_challenge_the_seeds_and_flags_of_one_stage() {
 fn a_server_that_is_wrong_on_purpose_does_not_fail_make_test() {
     let folder = workspace();
     folder.write("book/solutions/index.toml", "mine = { challenge = 'echo', wrong = true }\n");
-    assert_contains(&folder.shell("make test").succeeds(), "  skipped  the challenge of mine, ");
+    assert_contains(&folder.shell("make test").succeeds(), "  skipped  the challenge of mine: ");
     assert_eq!(folder.called(SIMULATION), None);
     assert!(calls(&folder).ends_with(OWN_TESTS));
+
+    assert_contains(&folder.shell("make test MODULE=mine").succeeds(), "  skipped ");
+    folder.program(SIMULATION, "#!/bin/sh\nexit 1\n");
+    folder.shell("make test MODULE=mine CHALLENGE=echo").fails();
+}
+
+#[test]
+fn a_pass_with_added_flags_is_marked_but_is_no_failure() {
+    let folder = workspace();
+    folder.program(SIMULATION, "#!/bin/sh\nexit 3\n");
+    assert_contains(&folder.shell("make test").succeeds(), "  partial  the challenge of mine");
 }
 
 #[test]
