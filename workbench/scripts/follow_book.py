@@ -126,7 +126,9 @@ def run(command: str) -> Terminal:
 
 
 def paste_solution(challenge: str, stage: str) -> None:
-    ours = Path(challenge) if Path(challenge).is_dir() else Path("book/stages", challenge)
+    ours = (
+        Path(challenge) if Path(challenge).is_dir() else Path("book/stages", challenge)
+    )
     shutil.copytree(
         ours / "src",
         Path(stage, "src"),
@@ -257,9 +259,15 @@ def main() -> int:
     steps = read_course()
     challenges = [step.challenge for step in steps]
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--until", choices=challenges, default=challenges[-1], metavar="CHALLENGE")
-    parser.add_argument("--enter", action="store_true", help="press Enter whenever it is offered")
-    parser.add_argument("--seeds", type=int, help="shorten all sweeps but the last `make test`")
+    parser.add_argument(
+        "--until", choices=challenges, default=challenges[-1], metavar="CHALLENGE"
+    )
+    parser.add_argument(
+        "--enter", action="store_true", help="press Enter whenever it is offered"
+    )
+    parser.add_argument(
+        "--seeds", type=int, help="shorten all sweeps but the last `make test`"
+    )
     arguments = parser.parse_args()
 
     # A reader's shell doesn't have the variables of a make that runs this script.

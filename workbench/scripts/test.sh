@@ -41,7 +41,7 @@ tree() {
 has_own_tests() {
     grep -rqsE '#\[[^]]*test|\[\[test' "$1/src" "$1/Cargo.toml" ||
         [ -n "$(find "$1/tests" -name '*.rs' ! -path "$1/tests/rules.rs" 2>/dev/null)" ] ||
-        [ "$(grep -s '#\[[^]]*test' "$1/tests/rules.rs" | wc -l)" -gt 1 ]
+        { [ -f "$1/tests/rules.rs" ] && [ "$(grep -c '#\[[^]]*test' "$1/tests/rules.rs")" -gt 1 ]; }
 }
 
 # test_stage STAGE CALL...: runs a stage's tests, and then assesses it. CALL says how make was called.
