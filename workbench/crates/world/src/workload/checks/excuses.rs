@@ -14,7 +14,6 @@ use crate::error_code::ErrorCode;
 use crate::record::absences::{Absence, absences};
 use crate::record::classification::{Purpose, is_success, is_unavailability, operations_for};
 use crate::record::history::{Event, Failure, History};
-use crate::record::serving::first_probe;
 use crate::time::Time;
 use crate::workload::Input;
 
@@ -32,7 +31,7 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
 /// may need one particular node, which random faults can keep down for a whole run, or it may lose every conflict.
 ///
 /// Empty for Maelstrom's workloads, which keep Maelstrom's rule. Also empty if running nodes were asked, but nothing
-/// succeeded, unless the run had faults and the serving check decides.
+/// succeeded, unless the run had faults. The serving check then decides, and without it, `untested` warns.
 pub fn excused_kinds(input: &Input) -> Vec<&'static str> {
     let RunWorkload::Custom(_) = input.workload() else { return vec![] };
     let history = input.history;
@@ -42,8 +41,7 @@ pub fn excused_kinds(input: &Input) -> Vec<&'static str> {
     }
 
     let has_faults = !absences(history).is_empty() || !partitions(history).is_empty();
-    let is_left_to_probes = has_faults && first_probe(history).is_some();
-    if !is_left_to_probes && missed_every_chance(input) {
+    if !has_faults && missed_every_chance(input) {
         return vec![];
     }
 
