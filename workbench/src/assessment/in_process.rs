@@ -13,7 +13,7 @@ use world::plan::scenario::ScenarioFile;
 use world::text::quoted;
 
 use super::{
-    Assessor, Assignment, Candidate, Progress, RuleTests, Subject, SweepEnd, default_seeds,
+    Assessed, Assessor, Assignment, ProgressListener, RuleTests, SweepEnd, Tester, default_seeds,
 };
 use crate::challenge::{Catalogue, challenge_of};
 use crate::options::Options;
@@ -55,9 +55,9 @@ fn flags_of(challenge: &str) -> Result<String, Error> {
 /// Returns the report of a pass, or else of a failure.
 fn assess(stage: &Stage, program: Program) -> Result<Result<String, String>, Error> {
     let requirements = &assignment(stage)?.requirements()?;
-    let candidate = &InProcess { name: &stage.name, program };
+    let tester = &InProcess { name: &stage.name, program };
     let seeds = default_seeds(&requirements.flags);
-    let assessor = Assessor { requirements, seeds, candidate, progress: &Silent };
+    let assessor = Assessor { requirements, seeds, tester, progress: &Silent };
 
     let assessment = now(assessor.assess())?;
     let report = now(assessor.report(&assessment))?;
@@ -73,7 +73,7 @@ fn assignment(stage: &Stage) -> Result<Assignment, Error> {
         None => format!("--draw {}", stage.flags),
     };
     Ok(Assignment {
-        subject: Subject::Server(stage.name.clone()),
+        subject: Assessed::Server(stage.name.clone()),
         challenge: listed.map(|listed| listed.name.clone()),
         flags: flags.split_whitespace().map(str::to_owned).collect(),
         draws: true,
@@ -93,7 +93,7 @@ struct InProcess<'a> {
     program: Program,
 }
 
-impl Candidate for InProcess<'_> {
+impl Tester for InProcess<'_> {
     async fn sweep(
         &self,
         flags: &[String],
@@ -133,6 +133,6 @@ fn parse(flags: &[String]) -> Result<Options, Error> {
 
 struct Silent;
 
-impl Progress for Silent {
+impl ProgressListener for Silent {
     fn doing(&self, _what: &str) {}
 }

@@ -9,7 +9,7 @@
 //!    because their build must not delay the first verdict.
 //!
 //! For example, `make test MODULE=mine` makes an [`Assignment`], which looks up the [`Requirements`]: 3 checkpoints and
-//! 1,000 seeds of `raft-log`. The stage's simulation is the [`Candidate`] that executes those runs. If seed 3 is invalid,
+//! 1,000 seeds of `raft-log`. The stage's simulation is the [`Tester`] that executes those runs. If seed 3 is invalid,
 //! the result is [`Failure::Seed`]. Commands differ only in what they show meanwhile, and explain afterwards.
 
 mod failure;
@@ -25,7 +25,7 @@ use world::error::Error;
 use world::text::wrap;
 
 pub use self::failure::{Failure, MissedCheckpoint};
-pub use self::requirements::{Assignment, Requirements, Subject, default_seeds};
+pub use self::requirements::{Assessed, Assignment, Requirements, default_seeds};
 pub use self::swept::Swept;
 use crate::checkpoint::{self, Checkpoint};
 use crate::options::Options;
@@ -33,7 +33,7 @@ use crate::options::words::without_flags;
 use crate::output::seed_outcome::SeedOutcome;
 
 /// Executes the runs and the rule tests of the server that is being assessed.
-pub trait Candidate {
+pub trait Tester {
     /// Executes `count` runs from the seed `first`, and passes their outcomes to `each` until it returns `Break`.
     async fn sweep(
         &self,
@@ -62,7 +62,7 @@ pub enum RuleTests {
 }
 
 /// Follows an assessment.
-pub trait Progress {
+pub trait ProgressListener {
     /// A new activity has started, or the current one has advanced.
     fn doing(&self, what: &str);
 
@@ -85,11 +85,11 @@ pub struct Assessor<'a, C, P> {
     pub requirements: &'a Requirements,
     /// The number of seeds in the sweep.
     pub seeds: u64,
-    pub candidate: &'a C,
+    pub tester: &'a C,
     pub progress: &'a P,
 }
 
-impl<C: Candidate, P: Progress> Assessor<'_, C, P> {
+impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
     /// Fails only if the assessment itself can't continue, for example because a program cannot be started.
     pub async fn assess(&self) -> Result<Assessment, Error> {
         let mut swept = Swept::default();
@@ -113,7 +113,7 @@ impl<C: Candidate, P: Progress> Assessor<'_, C, P> {
 
             let flags = self.flags_of(checkpoint);
             let mut failing = None;
-            let ended = self.candidate.sweep(&flags, 1, checkpoint::SEEDS, |outcome| {
+            let ended = self.tester.sweep(&flags, 1, checkpoint::SEEDS, |outcome| {
                 if outcome.is_valid() {
                     return ControlFlow::Continue(());
                 }
@@ -163,7 +163,7 @@ impl<C: Candidate, P: Progress> Assessor<'_, C, P> {
 
     async fn run_rule_tests(&self) -> Result<Result<String, Failure>, Error> {
         let Some(challenge) = &self.requirements.listed else { return Ok(Ok(String::new())) };
-        Ok(match self.candidate.test_rules(challenge).await? {
+        Ok(match self.tester.test_rules(challenge).await? {
             RuleTests::Absent => Ok(String::new()),
             RuleTests::Succeeded(output) => Ok(output),
             RuleTests::DoNotCompile(errors) => Err(Failure::RuleTestsDoNotCompile(errors)),
@@ -196,12 +196,11 @@ impl<C: Candidate, P: Progress> Assessor<'_, C, P> {
         self.show_counts(swept);
         let start = Instant::now();
         let flags = &self.requirements.flags;
-        let ended =
-            self.candidate.sweep(flags, first.saturating_add(done), count - done, |outcome| {
-                swept.add(outcome);
-                self.show_counts(swept);
-                if swept.is_enough() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-            });
+        let ended = self.tester.sweep(flags, first.saturating_add(done), count - done, |outcome| {
+            swept.add(outcome);
+            self.show_counts(swept);
+            if swept.is_enough() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
         let ended = ended.await;
         swept.took += start.elapsed();
         ended
@@ -242,7 +241,7 @@ impl<C: Candidate, P: Progress> Assessor<'_, C, P> {
         let seed = seed.to_string();
         let mut flags = without_flags(flags(), &["--seed"], &[]);
         flags.extend(["--seed", &seed]);
-        self.candidate.test_command(&flags)
+        self.tester.test_command(&flags)
     }
 
     /// The command that reproduces and explains the run in which a checkpoint was missed.
@@ -252,7 +251,7 @@ impl<C: Candidate, P: Progress> Assessor<'_, C, P> {
             return command.with(Variable::Seed, &seed).to_string();
         }
         let path = missed.checkpoint.path.display().to_string();
-        self.candidate.test_command(&["--scenario", &path, "--seed", &seed])
+        self.tester.test_command(&["--scenario", &path, "--seed", &seed])
     }
 
     /// A line with the command that reduces a missed checkpoint to the few events that matter.

@@ -32,7 +32,7 @@ pub fn default_seeds(flags: &[String]) -> u64 {
 
 /// What is assessed, and its name.
 #[derive(Debug, Clone)]
-pub enum Subject {
+pub enum Assessed {
     /// A stage in the current folder.
     Stage(String),
     /// A server that a test simulates in its own process.
@@ -41,28 +41,28 @@ pub enum Subject {
     Program(String),
 }
 
-impl Subject {
+impl Assessed {
     pub fn name(&self) -> &str {
-        let (Subject::Stage(name) | Subject::Server(name) | Subject::Program(name)) = self;
+        let (Assessed::Stage(name) | Assessed::Server(name) | Assessed::Program(name)) = self;
         name
     }
 
     pub fn stage(&self) -> Option<&str> {
         match self {
-            Subject::Stage(name) => Some(name),
-            Subject::Server(_) | Subject::Program(_) => None,
+            Assessed::Stage(name) => Some(name),
+            Assessed::Server(_) | Assessed::Program(_) => None,
         }
     }
 
     pub fn is_simulated(&self) -> bool {
-        !matches!(self, Subject::Program(_))
+        !matches!(self, Assessed::Program(_))
     }
 }
 
 /// What the user has asked to assess.
 #[derive(Debug)]
 pub struct Assignment {
-    pub subject: Subject,
+    pub subject: Assessed,
     /// The challenge's name, or `None` if only `flags` were given. A stage's own challenge is named after the stage.
     pub challenge: Option<String>,
     /// Flags that the user added to the challenge's flags.
@@ -74,7 +74,7 @@ pub struct Assignment {
 /// What a server must pass.
 #[derive(Debug)]
 pub struct Requirements {
-    pub subject: Subject,
+    pub subject: Assessed,
     /// The complete flags of the sweep's runs.
     pub flags: Vec<String>,
     pub checkpoints: Vec<Checkpoint>,
@@ -331,7 +331,7 @@ mod tests {
 
     fn program_with(challenge: &str, flags: &str, draws: bool) -> String {
         let assignment = Assignment {
-            subject: Subject::Program("node".into()),
+            subject: Assessed::Program("node".into()),
             challenge: Some(challenge.into()),
             flags: flags.split_whitespace().map(str::to_owned).collect(),
             draws,

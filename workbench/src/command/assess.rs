@@ -12,7 +12,7 @@ use super::exit::usage_status;
 use super::status_line::StatusLine;
 use super::subprocess::runtime::until_ctrl_c;
 use super::subprocess::stage_program::StageProgram;
-use crate::assessment::{Assessor, Assignment, Progress, Subject, default_seeds};
+use crate::assessment::{Assessed, Assessor, Assignment, ProgressListener, default_seeds};
 use crate::options::Options;
 
 /// The exit status if the stage has passed, but not the whole challenge. `scripts/test.sh` doesn't count it as a failure.
@@ -41,7 +41,7 @@ impl AssessArguments {
     /// Prints the result. The exit status is 0 only if the stage meets its challenge.
     pub fn run(self, terminal: Terminal) -> Result<u8, Error> {
         let AssessArguments { stage, against, seeds, flags } = self;
-        let subject = Subject::Stage(stage.clone());
+        let subject = Assessed::Stage(stage.clone());
         let assignment = Assignment { subject, challenge: Some(against), flags, draws: true };
         let requirements = &assignment.requirements()?;
         match Options::parse(requirements.flags.iter().map(String::as_str)) {
@@ -52,12 +52,12 @@ impl AssessArguments {
         // As in `watch`, the runs get a process of their own, which a server can hang or abort.
         let this_program = env::current_exe()
             .map_err(|source| Error::System { doing: "find the simulation".into(), source })?;
-        let candidate = &StageProgram::of(stage.clone(), Some(this_program), terminal);
+        let tester = &StageProgram::of(stage.clone(), Some(this_program), terminal);
         let seeds = seeds.unwrap_or_else(|| default_seeds(&requirements.flags));
 
         let (has_passed, report) = until_ctrl_c(async {
             let progress = &StageStatus { stage: &stage, line: &StatusLine::new() };
-            let assessor = Assessor { requirements, seeds, candidate, progress };
+            let assessor = Assessor { requirements, seeds, tester, progress };
             let assessment = assessor.assess().await?;
             Ok((assessment.result.is_ok(), assessor.report(&assessment).await?))
         })?;
@@ -92,7 +92,7 @@ pub(super) struct StageStatus<'a> {
     pub line: &'a StatusLine,
 }
 
-impl Progress for StageStatus<'_> {
+impl ProgressListener for StageStatus<'_> {
     fn doing(&self, what: &str) {
         self.line.set(format!("{}: {what}", self.stage));
     }

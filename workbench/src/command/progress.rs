@@ -18,7 +18,7 @@ use super::assess::StageStatus;
 use super::status_line::StatusLine;
 use super::subprocess::runtime::until_ctrl_c;
 use super::subprocess::stage_program::{EXAMPLES, StageProgram, stage_crate};
-use crate::assessment::{Assessor, Assignment, Failure, Subject, default_seeds};
+use crate::assessment::{Assessed, Assessor, Assignment, Failure, default_seeds};
 use crate::challenge::{read_course, read_workspace};
 
 const MAX_REASON_CHARS: usize = 60;
@@ -46,11 +46,11 @@ impl ProgressArguments {
     pub fn run(&self) -> Result<u8, Error> {
         let workspace = &read_workspace()?;
         let course = &read_course(workspace)?;
-        let mut table = Table::new(self, workspace, course);
+        let mut table = CourseTable::new(self, workspace, course);
         let ended = until_ctrl_c(table.print_rows());
 
         // After Ctrl-C, still show the failures so far.
-        let Table { status, failures, first_open, assessed, .. } = table;
+        let CourseTable { status, failures, first_open, assessed, .. } = table;
         drop(status);
         print(&format!("\n{failures}"))?;
         ended?;
@@ -84,7 +84,7 @@ fn next(course: &Course, first_open: Option<&CourseStep>) -> String {
 }
 
 /// Prints the rows, and collects what follows them.
-struct Table<'a> {
+struct CourseTable<'a> {
     arguments: &'a ProgressArguments,
     workspace: &'a Workspace,
     course: &'a Course<'a>,
@@ -97,16 +97,16 @@ struct Table<'a> {
     assessed: Vec<&'a str>,
 }
 
-impl<'a> Table<'a> {
+impl<'a> CourseTable<'a> {
     fn new(
         arguments: &'a ProgressArguments,
         workspace: &'a Workspace,
         course: &'a Course,
-    ) -> Table<'a> {
+    ) -> CourseTable<'a> {
         let mut challenges = workspace.challenge_names();
         challenges.retain(|name| workspace.is_listed(name));
         let width = challenges.iter().map(|name| name.len()).max().unwrap_or_default();
-        Table {
+        CourseTable {
             arguments,
             workspace,
             course,
@@ -168,37 +168,37 @@ impl<'a> Table<'a> {
         Ok(row.is_met)
     }
 
-    async fn assess(&self, stage: &str) -> Result<Row, Error> {
+    async fn assess(&self, stage: &str) -> Result<StageResult, Error> {
         let test = Invocation::of(Goal::Test).with(Variable::Stage, stage).to_string();
         let requirements = &match self.assignment(stage).requirements() {
             Ok(requirements) => requirements,
-            Err(_) => return Ok(Row::failed("has a mistake in its challenge", &test)),
+            Err(_) => return Ok(StageResult::failed("has a mistake in its challenge", &test)),
         };
 
         self.status.set(format!("building {stage}"));
         let simulate = self.arguments.programs.join(simulation_of(&stage_crate(stage).package));
-        let candidate = &StageProgram::of(stage.to_owned(), Some(simulate), Terminal::default());
-        if !candidate.build().await?.status.success() {
-            return Ok(Row::failed("does not compile", &test));
+        let tester = &StageProgram::of(stage.to_owned(), Some(simulate), Terminal::default());
+        if !tester.build().await?.status.success() {
+            return Ok(StageResult::failed("does not compile", &test));
         }
 
         let seeds = self.arguments.seeds.unwrap_or_else(|| default_seeds(&requirements.flags));
         let progress = &StageStatus { stage, line: &self.status };
-        let assessor = Assessor { requirements, seeds, candidate, progress };
+        let assessor = Assessor { requirements, seeds, tester, progress };
         Ok(match assessor.assess().await?.result {
-            Ok(_) if requirements.are_whole() => Row {
+            Ok(_) if requirements.are_whole() => StageResult {
                 words: format!("meets it{}", requirements.describe_waiver()),
                 is_met: true,
                 advice: String::new(),
             },
-            Ok(_) => Row {
+            Ok(_) => StageResult {
                 words: format!("passes, but {}", requirements.describe_gaps()),
                 is_met: false,
                 advice: requirements.advice(),
             },
             Err(failure) => {
                 let command = assessor.explain_command(&failure).unwrap_or(test);
-                Row::failed(&describe(&failure), &command)
+                StageResult::failed(&describe(&failure), &command)
             }
         })
     }
@@ -211,7 +211,7 @@ impl<'a> Table<'a> {
             single_run = single_run.with(Variable::Draw, "yes");
         }
         Assignment {
-            subject: Subject::Stage(stage.to_owned()),
+            subject: Assessed::Stage(stage.to_owned()),
             challenge: Some(stage.to_owned()),
             flags: vec!["--reproduce-with".to_owned(), single_run.to_string()],
             draws,
@@ -229,7 +229,7 @@ impl<'a> Table<'a> {
 }
 
 /// The result of a stage's assessment.
-struct Row {
+struct StageResult {
     /// What follows the stage's name, such as `meets it`.
     words: String,
     is_met: bool,
@@ -237,9 +237,13 @@ struct Row {
     advice: String,
 }
 
-impl Row {
-    fn failed(words: &str, command: &str) -> Row {
-        Row { words: words.to_owned(), is_met: false, advice: format!("Failed: {command}\n") }
+impl StageResult {
+    fn failed(words: &str, command: &str) -> StageResult {
+        StageResult {
+            words: words.to_owned(),
+            is_met: false,
+            advice: format!("Failed: {command}\n"),
+        }
     }
 }
 

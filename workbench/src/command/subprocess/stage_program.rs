@@ -13,7 +13,7 @@ use world::error::{Error, WRONG_ARGUMENTS};
 use world::text::quoted;
 
 use super::child::{self, Finished};
-use crate::assessment::{Candidate, RuleTests, SweepEnd};
+use crate::assessment::{RuleTests, SweepEnd, Tester};
 use crate::output::seed_outcome::SeedOutcome;
 
 /// Cargo's default folder for built examples.
@@ -92,7 +92,7 @@ impl StageProgram {
     }
 }
 
-impl Candidate for StageProgram {
+impl Tester for StageProgram {
     async fn sweep(
         &self,
         flags: &[String],

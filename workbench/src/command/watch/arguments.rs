@@ -17,7 +17,7 @@ use super::rounds::Watch;
 use super::run_flags::RunFlags;
 use super::subject::WatchSubject;
 use super::watched_paths::{PROGRAM, WatchedPaths};
-use crate::assessment::{Assignment, Subject};
+use crate::assessment::{Assessed, Assignment};
 use crate::challenge::challenges_file;
 use crate::command::exit::usage_status;
 use crate::command::jobs::Jobs;
@@ -190,7 +190,7 @@ impl WatchArguments {
             )));
         }
         let challenge = self.challenge.clone().or_else(|| (!has_flags).then(|| stage.clone()));
-        let subject = Subject::Stage(stage.clone());
+        let subject = Assessed::Stage(stage.clone());
         let curriculum = Curriculum(Assignment { subject, challenge, flags, draws: self.draw });
         let program = StageProgram::of(stage.clone(), self.simulate.clone(), terminal);
         Ok((WatchSubject::Stage(program), curriculum))
@@ -223,7 +223,7 @@ impl WatchArguments {
         let node = NodeCommand { file: program.to_owned(), arguments };
         let program = WatchedProgram::new(node, self.watch.paths.clone(), terminal)?;
         let challenge = self.challenge.clone();
-        let subject = Subject::Program(program.name());
+        let subject = Assessed::Program(program.name());
         let curriculum = Curriculum(Assignment { subject, challenge, flags, draws });
         Ok((WatchSubject::Program(program), curriculum))
     }

@@ -125,7 +125,7 @@ mod tests {
     use workbench_make::Workspace;
 
     use super::*;
-    use crate::assessment::Subject;
+    use crate::assessment::Assessed;
 
     /// What follows the challenge `met`, for a reader whose only stage is called `stage`.
     fn after(met: &str, stage: &str) -> NextChallenge {
@@ -143,7 +143,7 @@ mod tests {
         let workspace = Workspace::read(folder.path()).unwrap();
         let challenges = workspace.challenges().unwrap();
         let met = challenges.iter().find(|one| one.name == met).unwrap();
-        let subject = Subject::Stage(stage.into());
+        let subject = Assessed::Stage(stage.into());
         let curriculum =
             Curriculum(Assignment { subject, challenge: None, flags: vec![], draws: true });
         curriculum.next(met, &Course::read(&workspace).unwrap(), &challenges).unwrap()

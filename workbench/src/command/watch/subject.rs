@@ -10,7 +10,7 @@ use world::text::{joined, quoted};
 
 use super::changes::FileChanges;
 use super::program::WatchedProgram;
-use crate::assessment::Candidate;
+use crate::assessment::Tester;
 use crate::command::shrinking::{make_scenario_command, test_command};
 use crate::command::subprocess::stage_program::{StageProgram, stage_crate};
 use crate::options::Options;

@@ -16,7 +16,7 @@ use super::curriculum::{NextChallenge, RoundSetup};
 use super::interruption::Interruption;
 use super::round_outcome::{Observer, RoundKind, RoundOutcome};
 use super::subject::WatchSubject;
-use crate::assessment::{Assessor, Candidate, Failure, Progress, RuleTests, SweepEnd, Swept};
+use crate::assessment::{Assessor, Failure, ProgressListener, RuleTests, SweepEnd, Swept, Tester};
 use crate::command::jobs::Jobs;
 use crate::command::subprocess::stage_program::{from_seed, read_outcomes};
 use crate::output::seed_outcome::SeedOutcome;
@@ -46,9 +46,9 @@ impl<O: Observer> Round<'_, O> {
         self.assessor_with(self)
     }
 
-    fn assessor_with<'a, P: Progress>(&'a self, progress: &'a P) -> Assessor<'a, Self, P> {
+    fn assessor_with<'a, P: ProgressListener>(&'a self, progress: &'a P) -> Assessor<'a, Self, P> {
         let requirements = &self.setup.requirements;
-        Assessor { requirements, seeds: self.seeds, candidate: self, progress }
+        Assessor { requirements, seeds: self.seeds, tester: self, progress }
     }
 
     /// The flags of the sweep's runs.
@@ -111,7 +111,7 @@ impl<O: Observer> Round<'_, O> {
     }
 }
 
-impl<O: Observer> Candidate for Round<'_, O> {
+impl<O: Observer> Tester for Round<'_, O> {
     async fn sweep(
         &self,
         flags: &[String],
@@ -135,7 +135,7 @@ impl<O: Observer> Candidate for Round<'_, O> {
     }
 }
 
-impl<O: Observer> Progress for Round<'_, O> {
+impl<O: Observer> ProgressListener for Round<'_, O> {
     fn doing(&self, what: &str) {
         self.observer.doing(what);
     }

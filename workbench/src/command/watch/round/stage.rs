@@ -11,7 +11,7 @@ use world::text::wrap;
 
 use super::Round;
 use super::explain::Build;
-use crate::assessment::{Assessment, Failure, MissedCheckpoint, Progress, Swept};
+use crate::assessment::{Assessment, Failure, MissedCheckpoint, ProgressListener, Swept};
 use crate::command::subprocess::child::Finished;
 use crate::command::subprocess::stage_program::StageProgram;
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took, not_valid};
@@ -130,7 +130,7 @@ struct StageProgress<'a, O> {
     first_run: RefCell<Option<RoundOutcome>>,
 }
 
-impl<O: Observer> Progress for StageProgress<'_, O> {
+impl<O: Observer> ProgressListener for StageProgress<'_, O> {
     fn doing(&self, what: &str) {
         self.round.observer.doing(what);
     }
