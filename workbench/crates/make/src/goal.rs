@@ -87,7 +87,7 @@ impl Goal {
     /// - `shrink` with a seed, because that seed must select the same run as it does in `workbench test`.
     pub fn implies_draw(self, has_seed: bool, has_scenario: bool) -> bool {
         match self {
-            Goal::Watch | Goal::Lab | Goal::Progress | Goal::Test => true,
+            Goal::Watch | Goal::Lab | Goal::Progress => true,
             Goal::Sweep => !has_scenario,
             Goal::Shrink => !has_scenario && !has_seed,
             _ => false,

@@ -9,7 +9,7 @@ use super::flags::take_flag;
 use crate::build::{Build, Profile, simulation_of};
 use crate::error::{MakeError, reject};
 use crate::goal::Goal;
-use crate::goal::Variable::{AllowedHost, Challenge, Port, Scenario, Seeds, Stage};
+use crate::goal::Variable::{AllowedHost, Challenge, Draw, Port, Scenario, Seeds, Stage};
 use crate::invocation::Invocation;
 
 /// Chooses a build profile: an optimised build takes longer to compile, so it pays off only with many seeds. Small
@@ -118,7 +118,9 @@ pub(super) fn assess(make: &Context) -> Result<Command, MakeError> {
     let stage = check_assessment(make)?;
     let mut command = Command::new(simulation(make, stage, Profile::Dev)?);
     command.args(["assess", stage, make.challenge()?]).args(seeds(make.asked));
-    command.arg("--").args(last_flags(make, &make.asked.single_run().without(Challenge)));
+    // `Goal::implies_draw` can't say that an assessment draws, because it also answers for `workbench test`.
+    let single_run = make.asked.single_run().without(Challenge).with(Draw, "yes");
+    command.arg("--").args(last_flags(make, &single_run));
     Ok(command)
 }
 
