@@ -204,7 +204,9 @@ fn a_search_for_cycles_that_is_cut_short_leaves_lists_undecided_and_registers_va
 #[test]
 fn with_max_staleness_a_read_must_return_its_own_transactions_write() {
     let verdict = |mut options: Json, last: Json| {
-        let (mut run, _) = check(TxnRwRegister, json!([[["w", 1, 1]], [["w", 1, 2]], last]));
+        // Without a read of another transaction's write, the empty graph would make every history invalid.
+        let transactions = json!([[["w", 1, 1]], [["r", 1, 1], ["w", 1, 2]], last]);
+        let (mut run, _) = check(TxnRwRegister, transactions);
         options["consistency-models"] = json!(["read-committed"]);
         run.options = serde_json::from_value(options).unwrap();
         run.check(TxnRwRegister).workload.verdict()

@@ -189,13 +189,13 @@ fn all() -> Vec<Requirement> {
     add(challenge, "Every acknowledged message can be read", keeps, "unseen");
 
     let forgets = Program::of::<InMemory<ForgetsOtherKeys>>();
-    add(challenge, "The node remembers committed offsets", forgets, "forgotten-commit");
+    add(challenge, "The node lists a committed offset", forgets, "forgotten-commit");
 
     let only_its_own = Program::of::<Leaders<ShowsOnlyItsOwn>>();
     add("kafka-5b", "both nodes show every acknowledged message", only_its_own, "incomplete");
 
     let keeps = Program::of::<Leaders<ReportsTimeout>>();
-    add("kafka-5b", "also at the other node", keeps, "forgotten-commit");
+    add("kafka-5b", "both nodes list it", keeps, "forgotten-commit");
 
     let rejects_some = answering(Program::of::<Lists<Compares>>(), |_, request| {
         (request["type"] == "send" && request["msg"] == 5)
@@ -232,7 +232,10 @@ fn all() -> Vec<Requirement> {
         "altered-reply",
     );
     add(challenge, "A write stays until a later one", loses, "lost-write");
-    add(challenge, "Transactions overwrite each other in the same order", mixes, "G0");
+    let buffers = Program::of::<OneNode<ForgetsItsOwnWrites>>();
+    add(challenge, "A read that follows its own transaction's write", buffers, "missing-write");
+    // An interleaved transaction misses its own write long before there is a write cycle. A row of 6b has a cycle.
+    add(challenge, "Transactions overwrite each other in the same order", mixes, "missing-write");
 
     let challenge = "txn-6b";
     let everything = "Everything that [6a](txn-6a.md#what-is-asked) asks";
@@ -244,7 +247,7 @@ fn all() -> Vec<Requirement> {
     add(challenge, everything, mixes, "G0");
     add(challenge, "A write at one node can be read", late, "missing-write");
     add(challenge, "Both nodes end with the same values", last, "diverged");
-    add(challenge, "A write replaces every value that its node", own, "lost-write");
+    add(challenge, "A write replaces every value that its node", own, "missing-write, lost-write");
 
     let challenge = "txn-6c";
     // An aborted read needs a failed transaction, so availability fails too.
@@ -252,8 +255,8 @@ fn all() -> Vec<Requirement> {
     let interleaves = Program::of::<Versioned<ShowsEachWrite>>();
     add(challenge, "Everything that", Program::of::<Versioned<ReplicatesLate>>(), "missing-write");
     add(challenge, "| aborted read |", aborts, "G1a, availability");
-    add(challenge, "| intermediate read |", interleaves.clone(), "G1b, G1c");
-    add(challenge, "| circular information flow |", interleaves, "G1b, G1c");
+    add(challenge, "| intermediate read |", interleaves.clone(), "G1b, G1c, missing-write");
+    add(challenge, "| circular information flow |", interleaves, "G1b, G1c, missing-write");
 
     let (challenge, answers) = ("ids-restart", "A node that is running answers every request");
     let rejecting = changes::<ids::Server<{ ids::RIGHT }>>("generate_ok", an_error_now_and_then);
