@@ -118,7 +118,7 @@ impl<'a> Course<'a> {
 
     /// Whether a stage is named after a solution that the book uses to show a failure.
     pub fn fails_on_purpose(&self, stage: &str) -> bool {
-        self.solutions.iter().any(|solution| solution.name == stage && solution.fails)
+        self.solutions.iter().any(|solution| solution.name == stage && solution.is_wrong)
     }
 
     /// Whether `challenge` is a later step than the stage's own, and its chapter keeps using this stage.
