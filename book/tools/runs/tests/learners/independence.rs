@@ -2,14 +2,17 @@
 //!
 //! Each seed samples a challenge's workload and server, some faults, a saboteur and a check. The run is then judged
 //! with the check and without it.
+//!
+//! There is one exception. `--liveness` lets faults stop all service in the main phase, so it replaces the rule that each
+//! kind of operation succeeds once. Such a run must be `rarely-served`, which counts against the server in a sweep.
 
 use std::time::Duration;
 
 use rand::RngExt;
 use rand::seq::IndexedRandom;
-use workbench::Verdict;
 use workbench::options::Options;
 use workbench::simulation::judge_run;
+use workbench::{Finding, Verdict};
 use world::random;
 
 use super::saboteurs::{ACTS, Act, Saboteur, When, sabotaged};
@@ -79,7 +82,11 @@ fn assert_independent(seed: u64) {
     if check.starts_with("--liveness") && may_have_running_operations && !target.is_empty() {
         return;
     }
-    assert!(without.verdict == Verdict::Valid || with.verdict != Verdict::Valid, "{case}");
+    let is_improved = without.verdict != Verdict::Valid && with.verdict == Verdict::Valid;
+    let is_left_to_the_sweep = check.starts_with("--liveness")
+        && !faults.is_empty()
+        && with.findings().contains(&Finding::RARELY_SERVED);
+    assert!(!is_improved || is_left_to_the_sweep, "{case}");
     assert_eq!(with.availability.verdict, without.availability.verdict, "{case}");
     for (with, without) in with.targets.iter().zip(&without.targets) {
         assert_eq!(with.verdict(), without.verdict(), "{case}");
