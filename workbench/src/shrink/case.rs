@@ -403,7 +403,7 @@ impl NodeRemoval {
         self.new_index(node).unwrap_or(self.gone % self.nodes_left)
     }
 
-    /// The names of the other nodes. Numbered nodes are numbered anew, so that no number is skipped.
+    /// The names of the other nodes. Numbered nodes are renumbered, so that no number is skipped.
     fn remaining_names(self, nodes: &NodeNames) -> Option<NodeNames> {
         if *nodes == NodeNames::numbered(nodes.count()) {
             return Some(NodeNames::numbered(self.nodes_left));
