@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::Reply;
+use super::error_text::{self, ExpectedStyle};
 use crate::error_code::ErrorCode;
-use crate::excerpt::excerpt;
 use crate::json::fields::{Fields, in_words, string};
 use crate::json::value::JsonValue;
 
@@ -14,6 +14,7 @@ pub struct KeyRequest {
     /// The key to read or change.
     pub key: JsonValue,
     operation: StoreOperation,
+    expected_style: ExpectedStyle,
 }
 
 #[derive(Debug, Clone)]
@@ -52,11 +53,12 @@ impl KeyRequest {
                 create_if_not_exists: !matches!(create, None | Some("false" | "null")),
             }
         };
-        Ok(KeyRequest { key: value("key")?, operation })
+        Ok(KeyRequest { key: value("key")?, operation, expected_style: ExpectedStyle::Edn })
     }
 
-    /// Turns `create_if_not_exists` off.
-    pub fn without_creation(mut self) -> KeyRequest {
+    /// Maelstrom's `lww-kv` ignores `create_if_not_exists`, and words a failed `cas` a little differently.
+    pub fn for_lww_kv(mut self) -> KeyRequest {
+        self.expected_style = ExpectedStyle::Unquoted;
         if let StoreOperation::Cas { create_if_not_exists, .. } = &mut self.operation {
             *create_if_not_exists = false;
         }
@@ -76,12 +78,11 @@ impl KeyRequest {
                 (Reply::CasOk, change(to))
             }
             (StoreOperation::Cas { from, .. }, Some(value)) => {
-                let text = format!("the value is {}, and not {}", in_short(value), in_short(from));
+                let text = error_text::failed_cas(value, from, self.expected_style);
                 (error(ErrorCode::PreconditionFailed, text), None)
             }
             (StoreOperation::Read | StoreOperation::Cas { .. }, None) => {
-                let text = format!("the key {} does not exist", in_short(&self.key));
-                (error(ErrorCode::KeyDoesNotExist, text), None)
+                (error(ErrorCode::KeyDoesNotExist, error_text::MISSING_KEY.to_owned()), None)
             }
         }
     }
@@ -111,10 +112,6 @@ impl KeyStore {
 
 fn error(code: ErrorCode, text: String) -> Reply {
     Reply::Error { code, text }
-}
-
-fn in_short(value: &JsonValue) -> String {
-    excerpt(value.to_string())
 }
 
 #[cfg(test)]
@@ -249,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_name_the_key_or_both_values() {
+    fn errors_have_maelstroms_texts() {
         let text = |request: &str, held: Option<serde_json::Value>| {
             let fields = Fields::read(request).unwrap();
             let request = KeyRequest::read(&fields).unwrap().unwrap();
@@ -258,8 +255,8 @@ mod tests {
                 reply => panic!("{reply:?}"),
             }
         };
-        assert_eq!(text(READ, None), r#"the key "k" does not exist"#);
-        assert_eq!(text(&cas("4", "6"), Some(json!([5]))), "the value is [5], and not 4");
+        assert_eq!(text(READ, None), "key does not exist");
+        assert_eq!(text(&cas("4", "6"), Some(json!([5]))), "current value [5] is not 4");
     }
 
     /// `seq-kv` relies on this property: it answers from a stale state only if `apply` reports no change.

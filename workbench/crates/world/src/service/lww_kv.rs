@@ -28,7 +28,7 @@ impl LwwKv {
 impl StateMachine for LwwKv {
     fn answer(&mut self, _src: &str, request: &Fields) -> Option<Reply> {
         let request = match KeyRequest::read(request)? {
-            Ok(request) => request.without_creation(),
+            Ok(request) => request.for_lww_kv(),
             Err(error) => return Some(error),
         };
         let [one, other] = &mut self.replicas;

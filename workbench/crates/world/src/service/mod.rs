@@ -1,6 +1,7 @@
 //! Maelstrom's services, which nodes can use in every run: three key-value stores and a timestamp
 //! oracle. Each is a state machine that handles one request at a time and replies at once.
 
+mod error_text;
 mod key_value;
 mod key_writes;
 mod lin_kv;
