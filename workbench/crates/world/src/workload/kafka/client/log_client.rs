@@ -1,6 +1,8 @@
 //! A Kafka client, which remembers the offset that it has reached in each log.
 
-use std::collections::BTreeMap;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use serde_json::{Value as Json, json};
 
@@ -12,11 +14,15 @@ use crate::workload::client::{fields, read_as};
 use crate::workload::kafka::message::{Polled, read_polled};
 use crate::workload::{Client, ClientStep, MalformedReply, Request};
 
+/// The keys for which any client of the run has sent a commit.
+pub type CommittedKeys = Rc<RefCell<BTreeSet<String>>>;
+
 #[derive(Debug, Default)]
 pub struct LogClient {
     /// The next offset to poll for each assigned key.
     positions: BTreeMap<String, i64>,
     read_from: ReadFrom,
+    committed_keys: CommittedKeys,
     /// Holds a poll's result while the client commits the polled offsets and waits for the acknowledgement.
     polled: Option<Value>,
 }
@@ -35,8 +41,8 @@ pub enum ReadFrom {
 }
 
 impl LogClient {
-    pub fn new(read_from: ReadFrom) -> LogClient {
-        LogClient { read_from, ..LogClient::default() }
+    pub fn new(committed_keys: CommittedKeys, read_from: ReadFrom) -> LogClient {
+        LogClient { read_from, committed_keys, ..LogClient::default() }
     }
 
     /// Sets the keys that the client polls. Keys that were already assigned keep their positions.
@@ -70,6 +76,7 @@ impl LogClient {
             return Ok(ClientStep::Done(value));
         }
         self.polled = Some(value);
+        self.committed_keys.borrow_mut().extend(committed.keys().cloned());
         let mut body = json!({"type": "commit_offsets"});
         body["offsets"] = committed.into();
         Ok(ClientStep::Send(body))
@@ -114,11 +121,15 @@ impl Client for LogClient {
             _ => {
                 let [offsets] = fields(reply, "list_committed_offsets_ok", ["offsets"])?;
                 let should = "\"offsets\" should be an object like {\"7\": 2}";
-                let committed: BTreeMap<String, i64> = read_as(offsets, should)?;
+                let mut committed: BTreeMap<String, i64> = read_as(offsets, should)?;
                 if self.read_from != ReadFrom::Committed {
                     self.assign(value, &BTreeMap::new());
                     return Ok(ClientStep::Done(Value::None));
                 }
+                // A node may list 0 for a key without commits. Resuming after that would skip the first message.
+                committed.retain(|key, offset| {
+                    *offset != 0 || self.committed_keys.borrow().contains(key)
+                });
                 self.assign(value, &committed);
                 Ok(ClientStep::Done(Value::Json(json!(committed))))
             }

@@ -14,7 +14,7 @@ use rand::rngs::StdRng;
 use serde_json::{Value as Json, json};
 
 use self::final_polls::FinalPolls;
-use self::log_client::{LogClient, ReadFrom, poll};
+use self::log_client::{CommittedKeys, LogClient, ReadFrom, poll};
 use super::consumers::following_poll;
 use crate::compact::IndexSet;
 use crate::record::history::History;
@@ -47,6 +47,7 @@ pub struct LogSession {
     sent: IndexSet<(String, u64)>,
     /// Whether clients resume from committed offsets.
     resumes: bool,
+    committed_keys: CommittedKeys,
     is_final: Rc<Cell<bool>>,
 }
 
@@ -62,6 +63,7 @@ impl LogSession {
             next_crash: Time::ZERO,
             sent: IndexSet::default(),
             resumes: flags.committed_offsets,
+            committed_keys: CommittedKeys::default(),
             is_final: Rc::default(),
         }
     }
@@ -169,11 +171,14 @@ impl Session for LogSession {
     }
 
     fn client(&self) -> Box<dyn Client> {
-        Box::new(LogClient::new(match self.is_final.get() {
-            true => ReadFrom::StartWithoutListing,
-            false if self.resumes => ReadFrom::Committed,
-            false => ReadFrom::Start,
-        }))
+        Box::new(LogClient::new(
+            self.committed_keys.clone(),
+            match self.is_final.get() {
+                true => ReadFrom::StartWithoutListing,
+                false if self.resumes => ReadFrom::Committed,
+                false => ReadFrom::Start,
+            },
+        ))
     }
 
     fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {
