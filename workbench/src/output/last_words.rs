@@ -7,6 +7,7 @@
 //! 2030/01/01 12:00:00 n2: no room for "k7" after 30 requests   ->   no room for after requests
 //! ```
 
+use runner::cluster::backtrace::without_backtraces;
 use runner::cluster::failure;
 
 /// Describes how a node failed, without the node's name, the time or other numbers. `exception` is the message of the last
@@ -22,7 +23,8 @@ pub(super) fn manner_of_failure(
         return words(&manner);
     }
     for (stream, lines) in recent_output {
-        let mut lines = lines.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
+        let lines = without_backtraces(lines).into_iter();
+        let mut lines = lines.map(|line| line.trim()).filter(|line| !line.is_empty());
         let mut last = lines.next_back().unwrap_or_default();
         // The workbench's own note says how the process of a simulated node ended.
         if last.starts_with("--- ") {

@@ -7,6 +7,8 @@ use std::time::Duration;
 use common::{Mutex, excerpt_of};
 use tokio::time::Instant;
 
+use super::backtrace;
+
 /// The last 32 lines of a node's stdout or stderr (as many as Maelstrom shows), plus any unfinished
 /// line. Clones share the same buffer.
 #[derive(Debug, Clone, Default)]
@@ -35,13 +37,16 @@ pub struct Pending {
 impl RecentLines {
     const MAX_LINES: usize = 32;
 
+    /// The buffer is longer, because an error message may be followed by a long backtrace.
+    const MAX_BUFFERED_LINES: usize = 512;
+
     /// How much of an unfinished line is kept. This is enough for an excerpt.
     const MAX_PENDING_BYTES: usize = 1024;
 
     /// Adds a line that the caller has truncated. Drops the oldest line if the buffer is full.
     pub fn push(&self, line: String) {
         let mut recent = self.0.lock();
-        if recent.lines.len() == RecentLines::MAX_LINES {
+        if recent.lines.len() == RecentLines::MAX_BUFFERED_LINES {
             recent.lines.pop_front();
         }
         recent.lines.push_back(line);
@@ -70,9 +75,9 @@ impl RecentLines {
         recent.pending_bytes += rest.len();
     }
 
-    /// The lines, oldest first.
+    /// The lines, oldest first. A backtrace is abridged, and never loses its error message.
     pub fn lines(&self) -> Vec<String> {
-        self.0.lock().lines.iter().cloned().collect()
+        backtrace::tail(self.0.lock().lines.iter().cloned().collect(), RecentLines::MAX_LINES)
     }
 
     /// The unfinished line, if any.
