@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value as Json;
 use world::names::NodeNames;
 use world::record::history::{Failure, History, Kind, Value as Recorded};
+use world::text::cut;
 use world::time::Time;
 use world::workload::imported::{ImportedHistory, Notation};
 
@@ -13,18 +14,19 @@ use super::operation::ClientOperation;
 use super::order::Occurrence;
 use super::terms::{Numbered, Terms};
 
+/// This is enough for a host name and a port.
+const MAX_NAME_CHARS: usize = 260;
+
 /// Records the `occurrences` in order. `numbered` is called once with the index of each of their operations.
 pub fn history(
     operations: &[ClientOperation],
     numbered: &mut dyn FnMut(usize) -> Numbered,
     occurrences: &[Occurrence],
     terms: Terms,
-) -> Result<ImportedHistory, String> {
+) -> ImportedHistory {
     let names =
         occurrences.iter().map(|occurrence| node_name(&operations[occurrence.operation as usize]));
-    // The names may be unsuitable, or too many. They don't affect the verdict, and explanations also cite lines.
-    let nodes = NodeNames::try_from(Vec::from_iter(BTreeSet::from_iter(names)))
-        .or_else(|_| NodeNames::try_from(vec!["server".to_owned()]))?;
+    let nodes = NodeNames::imported(BTreeSet::from_iter(names));
     let (mut history, mut open) = (History::new(), BTreeMap::new());
     for (index, &Occurrence { operation, event, .. }) in (0..).zip(occurrences) {
         let time = Time::from_nanos(index);
@@ -57,15 +59,17 @@ pub fn history(
         true => ("event", locations().map(|location| location.number as usize).collect()),
         false => ("line", locations().map(|location| location.line as usize).collect()),
     };
-    Ok(ImportedHistory::new(nodes, history, Notation::of_file(terms.into_texts(), unit, numbers)))
+    ImportedHistory::new(nodes, history, Notation::of_file(terms.into_texts(), unit, numbers))
 }
 
 /// An operation without a `node` is named after its process: `p3` for process 3.
 fn node_name(operation: &ClientOperation) -> String {
     let event = operation.invocation;
-    match (event.node().or_else(|| operation.completion?.node()), &*event.process) {
+    let node = event.node().or_else(|| operation.completion?.node());
+    let name = match (node.filter(|node| !node.trim().is_empty()), &*event.process) {
         (Some(node), _) => node.to_owned(),
         (None, Value::Integer(number)) => format!("p{number}"),
         (None, process) => process.name().unwrap_or("client").to_owned(),
-    }
+    };
+    cut(name, MAX_NAME_CHARS)
 }

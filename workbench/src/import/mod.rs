@@ -102,7 +102,7 @@ fn parse(
             &mut |index| take(&mut numbered[index]),
             &occurrences,
             terms,
-        )?;
+        );
         return Ok(Import { workload, history, initial_value: None, notes, unchecked: None });
     }
     let mut terms = Terms::new(&Value::Nil);
@@ -118,7 +118,7 @@ fn parse(
         &mut |index| accesses[index].numbered(),
         &occurrences,
         terms,
-    )?;
+    );
     history.decided = decided;
     history.operations = operations.len();
     Ok(Import { workload, history, initial_value, notes, unchecked })

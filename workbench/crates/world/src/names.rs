@@ -37,6 +37,15 @@ impl NodeNames {
         NodeNames::of((0..count).map(|node| format!("n{node}")).collect())
     }
 
+    /// The distinct names in another tool's history. They are only printed, so any text will do, such as `host:2379`.
+    #[doc(hidden)]
+    pub fn imported(names: BTreeSet<String>) -> NodeNames {
+        if names.is_empty() {
+            return NodeNames::numbered(1);
+        }
+        NodeNames::of(names.into_iter().collect())
+    }
+
     fn of(in_order: Vec<String>) -> NodeNames {
         let indices = in_order.iter().cloned().zip(0..).collect_compact();
         let are_numbered =
