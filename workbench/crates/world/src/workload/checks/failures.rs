@@ -5,6 +5,7 @@ use std::io::{self, BufRead};
 
 use serde::Serialize;
 
+use super::consumer_request::RequestSearch;
 use super::frequencies::{Exchanges, most_frequent};
 use crate::checker::unreachable::FailedOperation;
 use crate::endpoint::Endpoint;
@@ -32,6 +33,9 @@ pub struct FailedRequest {
     node: String,
     request: String,
     invoked: Time,
+    /// When `request` was sent. That is after `invoked` if it wasn't the operation's first message.
+    #[serde(skip)]
+    requested: Time,
     failed: Time,
     failure: String,
     /// Where and when the request waited, if the node was busy (`--capacity`).
@@ -62,17 +66,23 @@ pub(super) fn explain(
 ) -> io::Result<Option<FailedRequest>> {
     let Some((first, others)) = failures.split_first() else { return Ok(None) };
     let mut traffic = NodeTraffic::default();
+    let mut search = RequestSearch::default();
     read_with_queue_times(nodes, journal, &mut |message, queued| {
         traffic.add_client_request(&message, queued, first, nodes);
         traffic.add_server_message(&message, first);
+        search.add(&message, first);
     })?;
 
     let node = &nodes[first.node];
-    let request = format!("{} {}", first.invoked.f, first.invoked.value);
+    let (request, requested) = match search.finish(first) {
+        Some(request) => (request.words, request.sent),
+        None => (format!("{} {}", first.invoked.f, first.invoked.value), first.invoked.time),
+    };
     Ok(Some(FailedRequest {
         node: node.to_owned(),
         request: cut(request.trim_end(), MAX_CHARS),
         invoked: first.invoked.time,
+        requested,
         failed: first.at,
         failure: cut(first.failure.in_words(), MAX_CHARS),
         waited: traffic.wait_of(first, history),
@@ -182,7 +192,7 @@ impl Reason for FailedRequest {
         let FailedRequest { node, request, invoked, failed, failure, outages, .. } = self;
         let mut paragraph = Paragraph::new(format!("How a request to {node} failed"), *invoked);
         let phase = if self.is_final { ", in the final phase" } else { "" };
-        paragraph.line(format!("{request} was sent at {invoked}{phase}"));
+        paragraph.line(format!("{request} was sent at {}{phase}", self.requested));
         paragraph.lines.extend(self.waited.as_ref().map(|wait| format!("it waited {wait}")));
         if !self.sent.is_empty() {
             let sent = most_frequent(&self.sent, ID);

@@ -6,6 +6,7 @@
 pub mod answers;
 pub mod bytes;
 mod claims;
+mod consumer_request;
 pub mod costs;
 pub mod disk_overhead;
 pub mod downtime;
