@@ -9,10 +9,11 @@ use super::consumer_request::RequestSearch;
 use super::frequencies::{Exchanges, most_frequent};
 use crate::checker::unreachable::FailedOperation;
 use crate::endpoint::Endpoint;
+use crate::error_code::ErrorCode;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::absences::absences;
-use crate::record::history::History;
+use crate::record::history::{History, Kind};
 use crate::record::message::{MessageRef, read_with_queue_times};
 use crate::record::outages::{Outage, outages};
 use crate::record::partitions::PartitionRecord;
@@ -25,6 +26,12 @@ use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, not_
 const MAX_CHARS: usize = 100;
 
 const MAX_OUTAGES: usize = 3;
+
+/// Maelstrom takes about this long to send its first request after the set-up. The workbench sends it at once.
+const MAELSTROMS_FIRST_REQUEST: Time = Time::from_millis(10);
+
+const DIRECTLY_AFTER_INIT: &str = "that was directly after the set-up: a node must be ready once it has sent \
+                                   init_ok. Maelstrom waits a few milliseconds, which can hide this";
 
 /// The first failed request that counts against the run.
 #[derive(Debug, Serialize)]
@@ -55,6 +62,8 @@ pub struct FailedRequest {
     others: usize,
     #[serde(skip)]
     is_final: bool,
+    #[serde(skip)]
+    is_during_start_up: bool,
 }
 
 /// Explains the first of the `failures`, if there are any, and counts the others.
@@ -87,12 +96,41 @@ pub(super) fn explain(
         failure: cut(first.failure.in_words(), MAX_CHARS),
         waited: traffic.wait_of(first, history),
         outages: relevant_outages(first, node, !traffic.sent.is_empty(), history),
+        is_during_start_up: traffic.undelivered.is_empty() && is_during_start_up(first, history),
         repeated: traffic.exchanges.most_repeated(),
         sent: traffic.sent,
         undelivered: traffic.undelivered,
         others: others.len(),
         is_final: first.invoked.is_final,
     }))
+}
+
+/// Whether the request came directly after the set-up, and its node seems not to have been ready yet.
+fn is_during_start_up(failed: &FailedOperation, history: &History) -> bool {
+    if failed.invoked.time > MAELSTROMS_FIRST_REQUEST || failed.is_unreachable {
+        return false;
+    }
+    let is_temporary = failed.failure.code() == Some(ErrorCode::TemporarilyUnavailable);
+    let mut has_succeeded = false;
+    let mut last_invoked = failed.invoked.time;
+    for (operation, invoked, completed) in history.pairs() {
+        // Another kind of request may be what ends the failures, as when the first add creates a key that reads need.
+        if invoked.f != failed.invoked.f && !has_succeeded && !is_temporary {
+            return false;
+        }
+        if operation.node != failed.node || invoked.f != failed.invoked.f {
+            continue;
+        }
+        let is_ok = completed.is_some_and(|event| event.kind == Kind::Ok);
+        if has_succeeded && !is_ok {
+            return false;
+        }
+        has_succeeded |= is_ok;
+        last_invoked = invoked.time;
+    }
+
+    // A shrunk run has no later request that could succeed, so only the error can show that the node was starting.
+    has_succeeded || (is_temporary && last_invoked <= MAELSTROMS_FIRST_REQUEST)
 }
 
 /// What the journal shows about the node of one failed operation.
@@ -193,6 +231,9 @@ impl Reason for FailedRequest {
         let mut paragraph = Paragraph::new(format!("How a request to {node} failed"), *invoked);
         let phase = if self.is_final { ", in the final phase" } else { "" };
         paragraph.line(format!("{request} was sent at {}{phase}", self.requested));
+        if self.is_during_start_up {
+            paragraph.line(DIRECTLY_AFTER_INIT.to_owned());
+        }
         paragraph.lines.extend(self.waited.as_ref().map(|wait| format!("it waited {wait}")));
         if !self.sent.is_empty() {
             let sent = most_frequent(&self.sent, ID);
