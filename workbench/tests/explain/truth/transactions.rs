@@ -27,7 +27,35 @@ pub fn untrue(facts: &Facts, explained: &Explained) -> Vec<String> {
         Ok(named) => Story { all: &all, named },
         Err(missing) => return vec![missing],
     };
-    lines_but(explained, |line| story.holds(line))
+    lines_but(explained, |line| was_dropped(facts, explained, line).or_else(|| story.holds(line)))
+}
+
+/// Checks a sentence about a write whose message didn't arrive.
+fn was_dropped(facts: &Facts, explained: &Explained, line: &str) -> Option<bool> {
+    let [sent, src, _, dest, why, key, value, _] = scan(
+        "At {}, {} sent {} to {}, but {}. No message with key {} and value {} reached {} in time",
+        line,
+    )?;
+    let write = format!(",{key},{value}]");
+    let mut copies = facts.messages.iter().filter(|message| {
+        message.src.starts_with('n')
+            && message.dest == dest
+            && message.body.to_string().contains(&write)
+    });
+    let is_dropped = copies.clone().any(|copy| {
+        let fate = match why {
+            "a partition dropped it" => copy.dropped,
+            "the network lost it" => copy.lost,
+            _ => copy.missed,
+        };
+        copy.src == src && copy.sent.to_string() == sent && fate.is_some()
+    });
+
+    let read = match explained.facts["anomaly"].as_str()? {
+        "diverged" => facts.operations.iter().find(|operation| operation.is_final)?.started.nanos(),
+        _ => explained.facts["transactions"][0]["asked"].as_i64()?,
+    };
+    Some(is_dropped && copies.all(|copy| copy.delivered.is_none_or(|at| at.nanos() > read)))
 }
 
 /// The steps of the reply if the transaction succeeded, and otherwise the steps of the request.

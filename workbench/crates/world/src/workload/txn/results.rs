@@ -9,6 +9,7 @@ use super::check::evidence::{Contradiction, Evidence};
 use super::check::levels::Levels;
 use super::check::replication::is_altered;
 use super::explain::describe::{Explainer, MAX_TRANSACTIONS};
+use super::explain::dropped_write::dropped_writes;
 use super::model::Model;
 use super::objects::Objects;
 use crate::checker::{Finding, StatsResults, Verdict};
@@ -327,13 +328,15 @@ impl WorkloadResults for TransactionResults {
         &self,
         nodes: &NodeNames,
         history: &History,
-        _journal: &mut dyn BufRead,
+        journal: &mut dyn BufRead,
     ) -> io::Result<Explanation> {
         let transactions = &self.analysis.transactions;
         let noun = |&(anomaly, evidence): &(Anomaly, &Evidence)| {
             transactions.noun(anomaly, evidence, self.objects)
         };
         let cases = one_of_each_first(self.cases_to_explain(), noun);
+        let evidence = cases.iter().map(|(_, evidence)| *evidence);
+        let dropped = dropped_writes(evidence, transactions, nodes, history, journal)?;
 
         let mut explainer = Explainer {
             nodes,
@@ -345,8 +348,11 @@ impl WorkloadResults for TransactionResults {
             max_transactions: MAX_TRANSACTIONS,
             decisive: BTreeSet::new(),
         };
-        let stories =
-            cases.iter().filter_map(|(anomaly, evidence)| explainer.describe(*anomaly, evidence));
+        let stories = cases.iter().enumerate().filter_map(|(index, (anomaly, evidence))| {
+            let mut story = explainer.describe(*anomaly, evidence)?;
+            story.dropped_write = dropped.get(index).cloned().flatten();
+            Some(story)
+        });
         Ok(Explanation::new(stories, cases.iter().map(|case| (noun(case), 1))))
     }
 }

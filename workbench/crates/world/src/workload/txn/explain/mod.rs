@@ -2,6 +2,7 @@
 
 mod decisive;
 pub(super) mod describe;
+pub(super) mod dropped_write;
 mod lost_write;
 mod names;
 

@@ -70,6 +70,7 @@ impl Explainer<'_> {
             anomaly: anomaly.name(),
             noun,
             cause: self.lost_write(evidence),
+            dropped_write: None,
             heading,
             models,
             transactions: transactions.collect(),

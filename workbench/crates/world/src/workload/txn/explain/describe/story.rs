@@ -22,6 +22,9 @@ pub struct AnomalyStory {
     /// A sentence about the cause, which precedes the other sentences.
     #[serde(skip)]
     pub cause: Option<String>,
+    /// A sentence about the dropped message behind a missing write, which ends the explanation.
+    #[serde(skip)]
+    pub dropped_write: Option<String>,
     #[serde(skip)]
     pub heading: String,
     /// Which of the required models forbid the anomaly: `read-committed forbids this`.
@@ -108,6 +111,7 @@ impl Reason for AnomalyStory {
         paragraph.lines.extend(self.cause.clone());
         self.sentences.iter().for_each(|sentence| paragraph.line(sentence.clone()));
         paragraph.lines.extend(self.transactions.iter().map(StoryTransaction::in_words));
+        paragraph.lines.extend(self.dropped_write.clone());
         // Each sentence labels the arrow to the next box. In a cycle, the last arrow leads back to the first box.
         let mut arrows = self.sentences.iter().cloned();
         let boxes = self.transactions.iter().map(|transaction| TextBox {
