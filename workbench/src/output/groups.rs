@@ -39,6 +39,7 @@ pub struct RunGroups {
     has_tried_restarts: bool,
     /// Whether partitions could explain all the runs that failed with missing values. `None` if no run failed that way.
     blames_partitions: Option<bool>,
+    has_failed_with_partition: bool,
 }
 
 /// Runs that failed in the same way.
@@ -141,6 +142,7 @@ impl RunGroups {
         let first = || FailedRuns { with, runs: 0, first: outcome.seed, details: details() };
         let group = self.failed.entry(key).or_insert_with(first);
         group.runs += 1;
+        self.has_failed_with_partition |= !outcome.partitions.is_empty();
         if outcome.lost + outcome.incomplete > 0 {
             let has_dropped = outcome.partitions.iter().any(|partition| partition.dropped > 0);
             *self.blames_partitions.get_or_insert(true) &=
@@ -181,6 +183,16 @@ impl RunGroups {
     pub(crate) fn why_passed(&self, group: &PassedRuns) -> String {
         let is_relevant = group.incomplete > 0 || self.blames_partitions == Some(true);
         if is_relevant { group.luck() } else { String::new() }
+    }
+
+    /// The groups of valid runs that are worth comparing with the failures. That runs passed without a partition means
+    /// nothing, unless a run has failed with one.
+    pub(crate) fn passed_in_contrast(&self) -> Vec<&PassedRuns> {
+        let mut groups = self.passed();
+        if !self.has_failed_with_partition {
+            groups.retain(|group| group.with != NO_PARTITION || group.incomplete > 0);
+        }
+        groups
     }
 
     /// The runs that failed, the largest group first.

@@ -224,7 +224,7 @@ impl Tally {
 
     /// If all valid runs with faults had the same kind, returns rows about the valid runs and why they may have passed.
     fn passed(&self) -> String {
-        let (mut rows, mut groups) = (Rows::default(), self.groups.passed());
+        let (mut rows, mut groups) = (Rows::default(), self.groups.passed_in_contrast());
         if groups.iter().filter(|group| group.with != NO_PARTITION).count() > 1 {
             groups.clear();
         }
