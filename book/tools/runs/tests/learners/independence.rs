@@ -5,6 +5,7 @@
 //!
 //! There is one exception. `--liveness` lets faults stop all service in the main phase, so it replaces the rule that each
 //! kind of operation succeeds once. Such a run must be `rarely-served`, which counts against the server in a sweep.
+//! Faults never excuse a malformed reply.
 
 use std::time::Duration;
 
@@ -85,6 +86,7 @@ fn assert_independent(seed: u64) {
     let is_improved = without.verdict != Verdict::Valid && with.verdict == Verdict::Valid;
     let is_left_to_the_sweep = check.starts_with("--liveness")
         && !faults.is_empty()
+        && !with.exceptions.iter().any(|malformed| without.stats.never_ok.contains(&malformed.f))
         && with.findings().contains(&Finding::RARELY_SERVED);
     assert!(!is_improved || is_left_to_the_sweep, "{case}");
     assert_eq!(with.availability.verdict, without.availability.verdict, "{case}");

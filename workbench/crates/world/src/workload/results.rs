@@ -176,8 +176,8 @@ pub fn check(input: &Input) -> Results {
     check_with(|workload, judged| workload.check(judged), input).requiring_evidence(input, false)
 }
 
-/// Like [`check`], for a run with a liveness check but without churn. If the run had no faults, the verdict is unknown if
-/// the probes are the only evidence for some kind of operation.
+/// Like [`check`], for a run with a liveness check but without churn. The verdict is unknown if the probes are the
+/// only evidence for some kind of operation, unless faults can explain that.
 #[doc(hidden)]
 pub fn check_without_churn(input: &Input) -> Results {
     check_with(|workload, judged| workload.check(judged), input).requiring_evidence(input, true)

@@ -27,6 +27,11 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
     Excuses::new(input, depends_on_others).unexcused_kinds()
 }
 
+/// Whether faults can explain every failure of this `kind` of operation, even faults at other nodes.
+pub fn faults_explain(kind: &str, input: &Input) -> bool {
+    !Excuses::new(input, true).unexcused_kinds().contains(kind)
+}
+
 /// The kinds of operation that never succeeded, but whose failures are all excused. In a custom workload, an operation
 /// may need one particular node, which random faults can keep down for a whole run, or it may lose every conflict.
 ///
