@@ -22,6 +22,7 @@ use super::AFTER_COMMAND;
 use super::typed::{Typed, WORKLOAD};
 use crate::challenge;
 use crate::options::words::values;
+use crate::options::{check_words, stray_word};
 
 const HELP: &str = "Use the flags and targets of a challenge; `workbench challenges` lists them. A flag that you type \
                     replaces the challenge's value, and --draw won't randomise it. A list flag adds to the challenge's list. \
@@ -52,13 +53,14 @@ pub(super) fn expands(command: &Command) -> bool {
 
 /// If `--challenge` is given, inserts that challenge's flags into `words`.
 ///
-/// Fails if there is no such challenge, or if `--scenario` or `--workload` conflicts with the challenge.
+/// Fails if there is no such challenge, if it has a mistake, or if `--scenario` or `--workload` conflicts with the challenge.
 pub(super) fn expand(typed: &Typed, mut words: Vec<OsString>) -> Result<Vec<OsString>, Error> {
     let command = typed.command.filter(|command| expands(command));
     let Some((command, name)) = command.zip(typed.value(&["--challenge"])) else {
         return Ok(words);
     };
     let flags = challenge::flags(name, draws(command, typed))?;
+    check_flags(command, typed, name, &flags)?;
     check_conflicts(typed, name, &flags)?;
     // Drop any `--draw` that the user typed, because the challenge's flags already have it at the right position.
     let own = AFTER_COMMAND..AFTER_COMMAND + typed.own_arguments().len();
@@ -73,6 +75,27 @@ fn draws(command: &Command, typed: &Typed) -> bool {
     let goal = if name == "outcomes" { Goal::Sweep } else { Goal::named(name) };
     let is_implied = goal.implies_draw(typed.has("--seed"), typed.has("--scenario"));
     typed.has("--draw") || (is_implied && !typed.has("--no-draw"))
+}
+
+/// Checks the challenge's words like typed ones. Clap would pass a stray word to the node.
+fn check_flags(
+    command: &Command,
+    typed: &Typed,
+    name: &str,
+    flags: &[String],
+) -> Result<(), Error> {
+    let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
+    let mistake = if let Err(error) = check_words(command, &flags) {
+        let text = error.to_string();
+        text.trim_start_matches("error: ").lines().next().unwrap_or_default().to_owned()
+    } else if let Some(word) = stray_word(command, &flags) {
+        format!("`{}` is neither a flag nor a flag's value: remove it", escape_control(word))
+    } else if values(&flags, WORKLOAD).is_empty() && typed.value(WORKLOAD).is_none() {
+        "there is no workload: add `-w NAME`, or include a challenge, as in `$(echo)`".to_owned()
+    } else {
+        return Ok(());
+    };
+    Err(Error::Asked(format!("in the flags of the challenge {name}, {mistake}")))
 }
 
 fn check_conflicts(typed: &Typed, name: &str, flags: &[String]) -> Result<(), Error> {

@@ -49,6 +49,11 @@ fn misread_flag(command: &Command, words: &[&str], has_mistake: bool) -> Option<
     is_misread.then(|| (flags.join(" "), format!("the workbench has no flag `{}`", flags[0])))
 }
 
+/// The first word before `--` that would go to the node.
+pub(crate) fn stray_word<'a>(command: &'a Command, words: &[&'a str]) -> Option<&'a str> {
+    node_arguments(command, super::own(words)).first().map(|argument| argument.word)
+}
+
 /// Returns a note that lists the node's arguments, if one of them may have been meant for `command`.
 pub(crate) fn note_on_node_arguments(command: &Command, words: &[&str]) -> Option<String> {
     let arguments = node_arguments(command, words);

@@ -44,6 +44,20 @@ impl Definition {
         }
     }
 
+    /// The first word that is neither a flag nor a flag's value. The words after `--` are for the node.
+    pub fn stray_word(&self) -> Option<&str> {
+        let mut may_be_value = false;
+        for word in self.flags.iter().take_while(|word| *word != "--") {
+            // A pasted dash starts a flag too, because the workbench has a better message for it.
+            let is_flag = word.starts_with(|first: char| first == '-' || !first.is_ascii());
+            if !is_flag && !may_be_value {
+                return Some(word);
+            }
+            may_be_value = is_flag && !word.contains('=');
+        }
+        None
+    }
+
     /// Replaces a name in `references` and `previous`.
     pub fn rename(&mut self, old: &str, new: &str) {
         let names = self.references.iter_mut().chain(&mut self.previous);

@@ -234,6 +234,7 @@ impl Workspace {
             }
             Some(definition) => definition,
         };
+        self.reject_stray_word(definition)?;
         let (before, after) = definition.flags.split_at(definition.references_at);
         let mut flags = before.to_vec();
         for other in &definition.references {
@@ -253,6 +254,27 @@ impl Workspace {
             flags.push("--draw".to_owned());
         }
         Ok(flags)
+    }
+
+    /// The workbench would pass such a word to the node, and run without the flags that it was meant to add.
+    fn reject_stray_word(&self, definition: &Definition) -> Result<(), MakeError> {
+        let Some(word) = definition.stray_word() else { return Ok(()) };
+        let name = &definition.name;
+        let location = match definition.line {
+            Some(line) => format!("{}:{line}", challenges_file(&self.root).display()),
+            None => format!("{name}/Cargo.toml"),
+        };
+        let advice = if self.find(word).is_some() {
+            format!("to include that challenge, write `$({word})`")
+        } else if word.contains(' ') {
+            "remove the quotes around it".to_owned()
+        } else {
+            "a flag starts with `--`, and commas alone separate the items of a list".to_owned()
+        };
+        reject(&format!(
+            "{location}: `{}` is neither a flag nor a flag's value: {advice}",
+            word.escape_debug()
+        ))
     }
 
     /// All challenges with their flags: first from `challenges.mk`, then from the user's stages.
