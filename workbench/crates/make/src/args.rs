@@ -84,7 +84,12 @@ impl MakeArgs<'_> {
             }
         }
         let taken = if taken.is_empty() { " no variables" } else { &taken };
-        reject(&format!("{name}= has no effect on `{command}`, which takes{taken}"))
+        let mut message = format!("{name}= has no effect on `{command}`, which takes{taken}");
+        if name == Bin.name() {
+            message +=
+                "\nTo test a program, pass BIN= and CHALLENGE= to `make run` or `make sweep`";
+        }
+        reject(&message)
     }
 
     /// The variables that the goal takes from the environment.
