@@ -8,6 +8,7 @@ use world::numbers::whole;
 
 use super::node_program::{DrawByDefault, NodeProgram, check_for_processes};
 use super::outcomes::print_outcomes;
+use super::stale_program;
 use super::sweep::{SweepLimits, sweep};
 use crate::options::Options;
 use crate::process_pool::ProcessPool;
@@ -39,6 +40,7 @@ impl ProcessSweepArguments {
     pub fn run(self) -> Result<u8, Error> {
         let (nodes, options) = self.prepare()?;
         let node = self.program.command();
+        stale_program::warn(&node.file);
         sweep(&nodes, Some(&node), &options, self.seeds(), &self.limits, Terminal::detect())
     }
 

@@ -17,6 +17,7 @@ use super::shrinking::{RUN_AGAIN, Shrinking, scenario_command};
 use super::single_run::conclude::{conclude_with, print_what_is_left};
 use super::single_run::no_verdict;
 use super::single_run::scenario_file::write_scenario;
+use super::stale_program;
 use super::status_line::StatusLine;
 use crate::options::Options;
 use crate::options::plan_source::PlanSource;
@@ -57,6 +58,7 @@ impl ProcessShrinkArguments {
         check_for_processes(&options)?;
         options.check_sweep()?;
         options.without_effect().iter().for_each(|note| print_stderr(note));
+        stale_program::warn(&program.bin);
         let mut interrupt = Interrupt::of_process()?;
         let pool = ProcessPool::new(program.command());
         jobs.inspect(|jobs| pool.limit(*jobs));

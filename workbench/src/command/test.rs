@@ -15,6 +15,7 @@ use super::exit::print;
 use super::node_program::{NodeProgram, check_for_processes};
 use super::single_run::PreparedRun;
 use super::single_run::series::RunSeries;
+use super::stale_program;
 use super::subprocess::runtime::block_on;
 use crate::options::Options;
 use crate::store::Store;
@@ -39,6 +40,7 @@ impl TestArguments {
     /// Runs the cluster `--test-count` times. Returns the exit status of the worst run.
     pub fn run(self) -> Result<u8, Error> {
         check_for_processes(&self.options)?;
+        stale_program::warn(&self.program.bin);
         block_on(self.run_all(Terminal::detect()))
     }
 
@@ -60,7 +62,8 @@ impl TestArguments {
                 Processes::start(&node, &options.nodes, folders, logs).map(Cluster::Processes)
             };
             // Don't warn about nondeterminism, because real processes aren't expected to be deterministic.
-            let caveats = Box::new(|_: &Store, _| vec![]);
+            let stale = stale_program::describe(&node.file);
+            let caveats = Box::new(|_: &Store, _| Vec::from_iter(stale));
             let prepared = PreparedRun::new(&options, console);
             let ended = prepared.run(&mut ctrl_c, Watchdog::default(), start, caveats).await;
             print_hint(&options.store, &options.prune());

@@ -5,6 +5,7 @@ use world::text::counted;
 
 use super::Round;
 use crate::assessment::{Assessment, Failure, Swept};
+use crate::command::stale_program;
 use crate::command::watch::program::WatchedProgram;
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome};
 use crate::output::seed_outcome::SeedOutcome;
@@ -18,6 +19,7 @@ impl<O: Observer> Round<'_, O> {
             return Ok(RoundOutcome::broken("The program is missing.", why));
         }
         program.clean()?;
+        stale_program::warn(&program.node.file);
 
         let Assessment { result, swept } = self.assessor().assess().await?;
         match result {
