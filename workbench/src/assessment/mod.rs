@@ -31,6 +31,7 @@ use crate::checkpoint::{self, Checkpoint};
 use crate::options::Options;
 use crate::options::words::without_flags;
 use crate::output::seed_outcome::SeedOutcome;
+use crate::output::stricter::notes_on_seed;
 
 /// Executes the runs and the rule tests of the server that is being assessed.
 pub trait Tester {
@@ -265,6 +266,29 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         format!("To see the events that cause it: {command}\n")
     }
 
+    /// Lines that say why Maelstrom may pass a server with this failure.
+    pub fn notes(&self, failure: &Failure) -> String {
+        match failure {
+            Failure::Seed(outcome) => self.notes_on_seed(outcome),
+            Failure::Checkpoint(_) => {
+                "A checkpoint is a scripted run, which Maelstrom doesn't have.\n".to_owned()
+            }
+            _ => String::new(),
+        }
+    }
+
+    /// Like [`Self::notes`], for a run of the sweep.
+    pub fn notes_on_seed(&self, outcome: &SeedOutcome) -> String {
+        let Ok(mut options) = Options::parse(self.requirements.flags.iter().map(String::as_str))
+        else {
+            return String::new();
+        };
+        if let Assessed::Program(..) = self.requirements.subject {
+            options = options.for_processes();
+        }
+        notes_on_seed(&options, outcome).iter().map(|note| wrap("", "", note)).collect()
+    }
+
     /// The command that explains a failure, if it happened in a single run.
     pub fn explain_command(&self, failure: &Failure) -> Option<String> {
         match failure {
@@ -290,7 +314,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         };
 
         let headline = format!("{} {}", self.requirements.describe_failure(), failure.headline());
-        let mut text = wrap("", "", &headline) + &failure.details();
+        let mut text = wrap("", "", &headline) + &failure.details() + &self.notes(failure);
         if let Failure::NoEvidence(_) = failure {
             text += &warnings.to_string();
         }

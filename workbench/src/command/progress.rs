@@ -198,7 +198,9 @@ impl<'a> CourseTable<'a> {
             },
             Err(failure) => {
                 let command = assessor.explain_command(&failure).unwrap_or(test);
-                StageResult::failed(&describe(&failure), &command)
+                let mut result = StageResult::failed(&describe(&failure), &command);
+                result.advice += &assessor.notes(&failure);
+                result
             }
         })
     }

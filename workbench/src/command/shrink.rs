@@ -15,8 +15,8 @@ use super::jobs::Jobs;
 use super::node_program::{DrawByDefault, NodeProgram, check_for_processes};
 use super::shrinking::{RUN_AGAIN, Shrinking, scenario_command};
 use super::single_run::conclude::{conclude_with, print_what_is_left};
-use super::single_run::no_verdict;
 use super::single_run::scenario_file::write_scenario;
+use super::single_run::{no_verdict, print_race_note};
 use super::stale_program;
 use super::status_line::StatusLine;
 use crate::options::Options;
@@ -73,6 +73,7 @@ impl ProcessShrinkArguments {
         let runs =
             jobs.map_or("many runs".to_owned(), |jobs| format!("at most {}", counted(jobs, "run")));
         print_stderr(&format!("{introduction}, seed {seed}: shrinking, with {runs} at once"));
+        print_race_note(&introduction);
         let start = Instant::now();
         let shrinking = Shrinking::of_processes(&pool, &options, seed, failing)?;
         let confirmed: Confirmed<ProcessRun> = shrinking.finish(&mut interrupt)?;

@@ -32,6 +32,8 @@ const WARNINGS: [Finding; 6] = [
 pub struct RunGroups {
     /// Keyed by the kind of failure and, for a crash, by the signature of its exception.
     failed: BTreeMap<(String, Option<String>), FailedRuns>,
+    /// The first run of each group in `failed`.
+    first_failures: Vec<SeedOutcome>,
     passed: BTreeMap<String, PassedRuns>,
     /// The runs with each warning, keyed by the finding's name.
     warned: BTreeMap<String, FailedRuns>,
@@ -142,6 +144,9 @@ impl RunGroups {
         let first = || FailedRuns { with, runs: 0, first: outcome.seed, details: details() };
         let group = self.failed.entry(key).or_insert_with(first);
         group.runs += 1;
+        if group.runs == 1 {
+            self.first_failures.push(outcome.clone());
+        }
         self.has_failed_with_partition |= !outcome.partitions.is_empty();
         if outcome.lost + outcome.incomplete > 0 {
             let has_dropped = outcome.partitions.iter().any(|partition| partition.dropped > 0);
@@ -193,6 +198,10 @@ impl RunGroups {
             groups.retain(|group| group.with != NO_PARTITION || group.incomplete > 0);
         }
         groups
+    }
+
+    pub(crate) fn first_failures(&self) -> &[SeedOutcome] {
+        &self.first_failures
     }
 
     /// The runs that failed, the largest group first.

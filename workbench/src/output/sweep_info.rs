@@ -8,6 +8,7 @@ use world::error::Error;
 use world::json::file::read_text;
 use world::workload::{Workload, WorkloadKind};
 
+use super::stricter::NotesBySeed;
 pub use super::sweep_numbers::{Spread, SweepNumbers};
 use super::{custom_name, upgrade_sweep};
 use crate::options::Options;
@@ -42,6 +43,9 @@ pub struct SweepInfo {
     warnings: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     example_seed: Option<u64>,
+    /// Why Maelstrom may pass a node that fails with these seeds.
+    #[serde(default, skip_serializing_if = "NotesBySeed::is_empty")]
+    pub(crate) notes: NotesBySeed,
 }
 
 impl SweepInfo {
@@ -57,11 +61,16 @@ impl SweepInfo {
             numbers,
             warnings: vec![],
             example_seed: None,
+            notes: NotesBySeed::new(),
         }
     }
 
     pub(crate) fn with_warnings(self, warnings: Vec<String>) -> SweepInfo {
         SweepInfo { warnings, ..self }
+    }
+
+    pub(crate) fn with_notes(self, notes: NotesBySeed) -> SweepInfo {
+        SweepInfo { notes, ..self }
     }
 
     pub(crate) fn with_example_seed(self, example_seed: Option<u64>) -> SweepInfo {

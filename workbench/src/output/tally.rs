@@ -12,7 +12,9 @@ use world::workload::Paragraph;
 use super::groups::{NO_PARTITION, RunGroups};
 use super::rows::Rows;
 use super::seed_outcome::SeedOutcome;
+use super::stricter::{NotesBySeed, notes_on_seed};
 use super::sweep_numbers::{Spread, SweepNumbers};
+use crate::options::Options;
 
 const MAX_LISTED: usize = 3;
 
@@ -162,13 +164,24 @@ impl Tally {
 
     /// The summary. `reproduce` gives the command for a seed.
     pub fn summary(&self, reproduce: impl Fn(u64) -> String) -> String {
-        let mut rows = self.verdict_rows(&reproduce);
+        let mut rows = self.verdict_rows(&NotesBySeed::new(), &reproduce);
         self.smallest.iter().for_each(|smallest| smallest.add_to(&mut rows, None));
         rows.to_string() + &self.closing_rows(reproduce)
     }
 
+    /// The notes on the first run with each kind of failure. `options` are the sweep's flags.
+    pub(crate) fn notes(&self, options: &Options) -> NotesBySeed {
+        let failures = self.groups.first_failures().iter();
+        let notes = failures.map(|outcome| (outcome.seed, notes_on_seed(options, outcome)));
+        notes.filter(|(_, notes)| !notes.is_empty()).collect()
+    }
+
     /// The summary's opening rows: the verdicts, and how runs failed.
-    pub(crate) fn verdict_rows(&self, reproduce: impl Fn(u64) -> String) -> Rows {
+    pub(crate) fn verdict_rows(
+        &self,
+        notes: &NotesBySeed,
+        reproduce: impl Fn(u64) -> String,
+    ) -> Rows {
         let name = |verdict: &Option<Verdict>| verdict.map_or("without verdict", Verdict::name);
         let verdicts = self.verdicts.iter();
         let verdicts: Vec<String> =
@@ -191,6 +204,9 @@ impl Tally {
             };
             rows.add(label, format!("{runs} with {}; {details}", group.with));
             rows.add_whole("", format!("  {}", reproduce(first)));
+            for note in notes.get(&first).into_iter().flatten() {
+                rows.add_under(note);
+            }
             label = "";
         }
         if let more @ 1.. = failed.len().saturating_sub(MAX_LISTED) {

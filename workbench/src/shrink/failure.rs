@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use world::checker::{Finding, Targets, Verdict, targets};
+use world::checker::{Finding, Targets};
 use world::error::Error;
 use world::workload::Results;
 
@@ -22,23 +22,7 @@ pub enum FailureKind {
 impl FailureKind {
     /// The failure in these results, if they are invalid. The workload's findings take priority over other failures.
     pub fn of(results: &Results) -> Option<FailureKind> {
-        let is_missed = |is_about_failures: bool| {
-            let mut missed =
-                results.targets.iter().filter(|target| target.verdict() == Verdict::Invalid);
-            missed.any(|target| (target.name == targets::FAILURES) == is_about_failures)
-        };
-        let finding = if results.workload.verdict() == Verdict::Invalid {
-            results.workload.findings().first().copied()
-        } else if is_missed(false) {
-            Some(Finding::MISSED_TARGETS)
-        } else if results.stats.verdict == Verdict::Invalid {
-            Some(Finding::NEVER_OK)
-        } else if results.availability.verdict == Verdict::Invalid || is_missed(true) {
-            Some(Finding::FAILURES)
-        } else {
-            None
-        };
-        finding.map(FailureKind::Found)
+        results.deciding_finding().map(FailureKind::Found)
     }
 
     /// Whether the failure is that too few operations succeeded.

@@ -118,7 +118,11 @@ fn the_commands_agree_on_a_stage_that_fails_only_a_race() {
     let command = "make simulate MODULE=my-stage CHALLENGE=small DRAW=yes SEED=4";
     assert_says(&answers.watch, "Seed 4 is invalid");
     assert_says(&answers.test.stdout, "my-stage fails small. Seed 4 is invalid");
-    assert_says(&answers.test.stdout, &format!("Finding: lost To see why: {command}"));
+    assert_says(&answers.test.stdout, "Finding: lost");
+    assert_says(&answers.test.stdout, &format!("To see why: {command}"));
+    for answer in [&answers.watch, &answers.test.stdout, &answers.progress] {
+        assert_says(answer, "the race \"quiet partition\", which Maelstrom doesn't have");
+    }
     assert_eq!(answers.test.code, Some(1));
     assert_says(&answers.progress, "small my-stage fails with seed 4");
     assert_says(&answers.progress, &format!("Failed: {command}"));

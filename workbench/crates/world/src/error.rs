@@ -87,7 +87,7 @@ impl fmt::Display for Error {
                 messages.iter().try_for_each(|message| write!(f, "\n  {message}"))?;
                 f.write_str(
                     "\n\nDoes a node forward values that it has already seen, retry without a backoff, or\n\
-                     respond to every reply with another request?",
+                     respond to every reply with another request? Maelstrom has no such limit.",
                 )
             }
             Error::Stalled { node, seconds, messages } => {

@@ -20,6 +20,7 @@ use world::names::NodeNames;
 use world::plan::Plan;
 use world::record::journal::Journal;
 use world::record::recording::Recording;
+use world::text::wrap;
 use world::workload::check_scenario;
 
 use self::conclude::{conclude_with, print_what_is_left};
@@ -29,6 +30,7 @@ use crate::options::Options;
 use crate::options::plan_source::PlanSource;
 use crate::output::panics::panics;
 use crate::output::print::render_no_verdict;
+use crate::output::stricter::race_note;
 use crate::report::index::update_index;
 use crate::report::story::store_story;
 use crate::run::rejections::Rejections;
@@ -137,6 +139,13 @@ fn prepare(options: &Options, seed: u64, console: &Console) -> Result<(Plan, Sto
     }
     write_scenario(options, seed, &store)?;
     Ok((plan, store))
+}
+
+/// Describes the race of a failing run, if its `introduction` names one.
+pub(crate) fn print_race_note(introduction: &str) {
+    if let Some(note) = race_note(introduction) {
+        console::print_stderr(wrap("", "", &note).trim_end());
+    }
 }
 
 /// Prints why there is no verdict. Returns the exit status.
@@ -254,6 +263,9 @@ impl EndedRun {
 
         let has_started = !run.history.events().is_empty();
         let is_shrinkable = has_started && FailureKind::of_error(error).is_some();
+        if is_shrinkable {
+            print_race_note(&run.info.introduction);
+        }
         Ok(RunExit { is_shrinkable, ..RunExit::without_verdict(error, *seed) })
     }
 }

@@ -12,6 +12,7 @@ use crate::command::background::{Interrupt, POLL};
 use crate::command::jobs::Jobs;
 use crate::command::own_stdout::OwnStdout;
 use crate::command::shrinking::{Shrinking, SmallestSimulation, store_scenario};
+use crate::command::single_run::print_race_note;
 use crate::command::single_run::series::NoTestCount;
 use crate::command::status_line::StatusLine;
 use crate::command::sweep::check_determinism;
@@ -59,6 +60,7 @@ impl ShrinkArguments {
         };
         let introduction = options.for_seed(seed).introduction();
         print_stderr(&format!("{introduction}, seed {seed}: shrinking, at most {MAX_RUNS} runs"));
+        print_race_note(&introduction);
         for warning in warnings(program, &check_determinism(program, options, seed, &mut interrupt))
         {
             stdout.print(&format!("{}\n", wrap("", "", &warning)))?;

@@ -119,10 +119,12 @@ pub(super) fn sweep(
 
     let info = SweepInfo::new(options, &seeds, tally.numbers())
         .with_warnings(tally.warnings())
+        .with_notes(tally.notes(options))
         .with_example_seed(example.failure().map(|failure| failure.seed));
     info.write(&store)?;
     store.link_latest()?;
-    stdout.print(&format!("\n{}", tally.verdict_rows(|seed| options.reproduce(seed))))?;
+    stdout
+        .print(&format!("\n{}", tally.verdict_rows(&info.notes, |seed| options.reproduce(seed))))?;
     example.finish(other > 0, &mut interrupt);
     let smallest = example.rows().map(Rows::to_string).unwrap_or_default();
     stdout.print(&(smallest + &tally.closing_rows(|seed| options.reproduce(seed))))?;

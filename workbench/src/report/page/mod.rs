@@ -36,6 +36,7 @@ use super::replay::{self, Caption, Replay};
 use super::traffic::Traffic;
 use super::violation::{FirstViolation, NodeEvent, node_events};
 use crate::output::run_info::RunInfo;
+use crate::output::stricter::notes_on_run;
 use crate::run::rejections::Rejections;
 use crate::store::Store;
 
@@ -153,6 +154,7 @@ pub(super) fn page_with(
     let mut verdict = VerdictWords::new(info, *results);
     let clues = rejections.sentences().chain(rejections.torn_writes());
     verdict.points.extend(clues.map(|sentence| truncate(&sentence, SENTENCE)));
+    verdict.points.extend(notes_on_run(info, *results, history));
 
     let has_replies = operations.iter().any(|operation| operation.completed.is_some());
     let replay_label = "Replay of the run, message by message";

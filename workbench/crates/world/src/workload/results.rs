@@ -419,6 +419,27 @@ impl Results {
         self.explain_stored(nodes, history, Cursor::new(text))
     }
 
+    /// The finding that makes the run invalid, if it is. The workload's findings take priority.
+    #[doc(hidden)]
+    pub fn deciding_finding(&self) -> Option<Finding> {
+        let is_missed = |is_about_failures: bool| {
+            let mut missed =
+                self.targets.iter().filter(|target| target.verdict() == Verdict::Invalid);
+            missed.any(|target| (target.name == targets::FAILURES) == is_about_failures)
+        };
+        if self.workload.verdict() == Verdict::Invalid {
+            self.workload.findings().first().copied()
+        } else if is_missed(false) {
+            Some(Finding::MISSED_TARGETS)
+        } else if self.stats.verdict == Verdict::Invalid {
+            Some(Finding::NEVER_OK)
+        } else if self.availability.verdict == Verdict::Invalid || is_missed(true) {
+            Some(Finding::FAILURES)
+        } else {
+            None
+        }
+    }
+
     /// All findings, with causes before their consequences. Empty if nothing went wrong.
     pub fn findings(&self) -> Vec<Finding> {
         let never_ok = self.stats.verdict != Verdict::Valid;

@@ -75,6 +75,7 @@ impl<O: Observer> Round<'_, O> {
             None => failing.headline(),
         };
         let mut details = format!("To reproduce it: {}\n", self.assessor().reproduce(failing.seed));
+        details += &self.assessor().notes_on_seed(failing);
         let mut text = "The run will appear here.".to_owned();
         if let Some(error) = &failing.error {
             text = format!("\n{error}\n\n");

@@ -84,12 +84,13 @@ impl<O: Observer> Round<'_, O> {
         let description = wrap("", "", &missed.checkpoint.description);
         let reproduce = assessor.reproduce_miss(&missed);
         let shrink = assessor.shrinking_advice(&missed);
+        let failure = Failure::Checkpoint(missed);
+        let notes = assessor.notes(&failure);
         let text = format!(
-            "{}{description}\n{}\nTo reproduce it: {reproduce}\n{shrink}",
+            "{}{description}{notes}\n{}\nTo reproduce it: {reproduce}\n{shrink}",
             build.warnings, run.text
         );
-        let explained =
-            RoundOutcome { headline: Failure::Checkpoint(missed).headline(), text, ..run };
+        let explained = RoundOutcome { headline: failure.headline(), text, ..run };
         self.observer.explained(&explained);
 
         let mut swept = Swept::default();

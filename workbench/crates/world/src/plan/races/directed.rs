@@ -43,7 +43,8 @@ const QUIET: Duration = Duration::from_secs(10);
 pub enum DirectedRace {
     /// A partition outlasts the last request by ten seconds. Finds nodes that need a later write to repair a loss.
     QuietPartition,
-    /// The same for several minutes. Finds nodes that give up, or whose exponential backoff has no cap.
+    /// A partition outlasts the last request by several minutes. Finds nodes that give up, or whose exponential
+    /// backoff has no cap.
     StretchedPartition,
     /// Partitions start and heal during the requests, even if the challenge has none.
     RandomPartitions,
@@ -52,7 +53,8 @@ pub enum DirectedRace {
     OneWriter,
     /// Consumers stop at different offsets, and continue after the recovery. Finds logs that can't be read from there.
     LaggingConsumers,
-    /// Requests have legal values that Maelstrom never generates. Finds nodes that rely on the usual ones.
+    /// Requests have legal but unusual values, such as an echo that is not a string, or writes that decrease.
+    /// Finds nodes that rely on the usual ones.
     UnusualValues,
 }
 

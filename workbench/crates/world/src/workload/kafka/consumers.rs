@@ -125,7 +125,7 @@ impl Check for StuckConsumer {
     }
 
     fn row(&self) -> (&'static str, String) {
-        ("Consumer", format!("{} (not checked by Maelstrom)", self.summary()))
+        ("Consumer", self.summary())
     }
 
     fn explain(&self, _: &NodeNames, _: &History, _: &mut dyn BufRead) -> io::Result<Explanation> {

@@ -1,0 +1,180 @@
+//! Says where the workbench is stricter than Maelstrom, for someone whose node passed there and fails here.
+//!
+//! Every command gets its *notes* on a failure from this module. A note is about the run's race, or about its finding.
+//! Maelstrom has no races, and the list below has the findings that it shares with us. So a new race or finding gets its
+//! note without any change here.
+
+use std::collections::BTreeMap;
+
+use world::checker::Finding;
+use world::record::history::History;
+use world::workload::{Results, WorkloadKind, WorkloadOptions};
+
+use super::run_info::{RunInfo, RunOutcome};
+use super::seed_outcome::SeedOutcome;
+use crate::options::{Options, RaceDescription, race_phrase};
+
+/// The findings that can make a verdict unknown, although Maelstrom would call the run valid.
+const LITTLE_EVIDENCE: [Finding; 3] =
+    [Finding::UNTESTED, Finding::RARELY_SERVED, Finding::MISSED_TARGETS];
+
+pub(crate) type NotesBySeed = BTreeMap<u64, Vec<String>>;
+
+/// What the notes need to know about a run that isn't valid.
+struct FailedRun<'a> {
+    introduction: &'a str,
+    /// `None` for a custom workload, which Maelstrom can't run at all.
+    workload: Option<WorkloadKind>,
+    workload_options: &'a WorkloadOptions,
+    /// The finding that makes the run invalid, if it is.
+    failure: Option<&'a str>,
+    findings: Vec<&'a str>,
+}
+
+impl FailedRun<'_> {
+    fn notes(&self) -> Vec<String> {
+        race_note(self.introduction).into_iter().chain(self.finding_note()).collect()
+    }
+
+    /// Returns `None` if Maelstrom would reject this history too.
+    fn finding_note(&self) -> Option<String> {
+        let workload = self.workload?;
+        // In a register, it usually takes our final reads to reveal the order of two writes.
+        let needs_final_reads =
+            workload == WorkloadKind::TxnRwRegister && self.workload_options.final_reads;
+        if needs_final_reads && self.failure == Some("G0") {
+            return Some(
+                "Maelstrom makes no final reads, so it may miss this write cycle.".to_owned(),
+            );
+        }
+        if self.findings.iter().any(|finding| is_checked_by_maelstrom(finding, workload)) {
+            return None;
+        }
+
+        let mut undecided = LITTLE_EVIDENCE.iter().map(|finding| finding.name());
+        let finding =
+            self.failure.or_else(|| undecided.find(|name| self.findings.contains(name)))?;
+        if finding == Finding::FAILURES.name() {
+            // The official commands for these workloads have `--availability total`.
+            if matches!(workload, WorkloadKind::UniqueIds | WorkloadKind::TxnRwRegister) {
+                return None;
+            }
+            return Some(
+                "Maelstrom lets requests fail, unless it is run with --availability.".to_owned(),
+            );
+        }
+        Some(format!("The finding `{finding}` is not checked by Maelstrom."))
+    }
+}
+
+/// The notes on a single run. `results` is `None` if it has no verdict.
+pub(crate) fn notes_on_run(
+    info: &RunInfo,
+    results: Option<&Results>,
+    history: &History,
+) -> Vec<String> {
+    if info.outcome == RunOutcome::Valid {
+        return vec![];
+    }
+    let findings = results.map(Results::findings).unwrap_or_default();
+    let run = FailedRun {
+        introduction: &info.introduction,
+        workload: history.judgement().is_none().then_some(info.workload),
+        workload_options: &info.workload_options,
+        failure: results.and_then(Results::deciding_finding).map(|finding| finding.0),
+        findings: findings.iter().map(|finding| finding.0).collect(),
+    };
+    run.notes()
+}
+
+/// The notes on one run of a sweep with these `options`.
+pub(crate) fn notes_on_seed(options: &Options, outcome: &SeedOutcome) -> Vec<String> {
+    if !outcome.has_failed() {
+        return vec![];
+    }
+    let options = options.for_seed(outcome.seed);
+    let run = FailedRun {
+        introduction: &options.introduction(),
+        workload: options.built_in_workload(),
+        workload_options: &options.workload_options,
+        failure: outcome.failure.as_deref().filter(|_| outcome.is_measured()),
+        findings: outcome.findings.iter().map(String::as_str).collect(),
+    };
+    run.notes()
+}
+
+/// Describes the race of the run with this `introduction`, if the run is a race.
+pub(crate) fn race_note(introduction: &str) -> Option<String> {
+    let RaceDescription { name, plan } = RaceDescription::in_introduction(introduction)?;
+    Some(format!("This run is {}, which Maelstrom doesn't have. {plan}", race_phrase(name)))
+}
+
+/// Whether Maelstrom 0.2.4 has a check that objects to a run with this finding.
+fn is_checked_by_maelstrom(finding: &str, workload: WorkloadKind) -> bool {
+    match finding {
+        "never-ok" | "wrong-echoes" | "duplicated-ids" | "lost" | "wrong-sums" => true,
+        "not-linearizable" | "undecided" => true,
+
+        // Logs.
+        "inconsistent-offsets" | "duplicate" | "unseen" | "never-sent" => true,
+        "poll-skip" | "int-poll-skip" => true,
+        "nonmonotonic-poll" | "int-nonmonotonic-poll" | "nonmonotonic-send" => true,
+        "lost-write" => workload == WorkloadKind::Kafka,
+
+        // Transactions.
+        "internal" | "future-read" | "lost-update" | "dirty-update" => true,
+        "duplicate-elements" | "incompatible-order" | "cyclic-versions" => true,
+        "contradiction" | "empty-transaction-graph" | "cycle-search-timeout" => true,
+        other => other.starts_with('G') || other.ends_with("-cycle-exists"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use world::checker::Verdict;
+
+    use super::*;
+
+    fn notes(flags: &str, seed: u64, findings: &[&str]) -> String {
+        let outcome = SeedOutcome {
+            seed,
+            verdict: Some(Verdict::Invalid),
+            failure: Some(findings[0].to_owned()),
+            findings: findings.iter().map(|name| (*name).to_owned()).collect(),
+            ..SeedOutcome::default()
+        };
+        notes_on_seed(&flags.parse().unwrap(), &outcome).join(" ")
+    }
+
+    #[test]
+    fn only_the_seed_of_a_race_gets_its_description() {
+        let flags = "-w broadcast --nemesis partition --races quiet-partition --draw";
+        assert_eq!(
+            notes(flags, 4, &["lost"]),
+            "This run is the race \"quiet partition\", which Maelstrom doesn't have. \
+             A partition outlasts the last request by ten seconds."
+        );
+        assert_eq!(notes(flags, 3, &["lost"]), "");
+    }
+
+    #[test]
+    fn a_finding_gets_a_note_unless_maelstrom_would_reject_the_run_too() {
+        for (flags, findings, has_note) in [
+            ("-w broadcast", &["incomplete"][..], true),
+            ("-w broadcast", &["odd-reads", "lost"], false),
+            ("-w broadcast", &["a-future-finding"], true),
+            ("-w kafka", &["failures", "missed-targets"], true),
+            ("-w unique-ids", &["failures"], false),
+            ("-w kafka", &["lost-write"], false),
+            ("-w txn-rw-register", &["lost-write"], true),
+            ("-w txn-rw-register --final-reads", &["G0"], true),
+            ("-w txn-list-append --final-reads", &["G0"], false),
+        ] {
+            assert_eq!(
+                notes(flags, 1, findings).contains("Maelstrom"),
+                has_note,
+                "{flags}: {findings:?}"
+            );
+        }
+    }
+}
