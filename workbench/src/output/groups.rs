@@ -12,10 +12,11 @@ use world::workload::WorkloadKind;
 
 use super::panics::FatalException;
 use super::seed_outcome::{
-    DIRECTED_RACE, FEW_OPERATIONS, OVERLOAD, PANICS, SERDE_ERRORS, SeedOutcome, UNREADABLE_REPLIES,
-    UNTRIED_RESTARTS, VACUOUS_SCENARIO,
+    CLOSED_CLIENT, DIRECTED_RACE, FEW_OPERATIONS, OVERLOAD, PANICS, SERDE_ERRORS, SeedOutcome,
+    UNREADABLE_REPLIES, UNTRIED_RESTARTS, VACUOUS_SCENARIO,
 };
 use super::sweep_numbers::is_rarely_served;
+use super::tolerated::consequence;
 
 /// Findings that never affect a verdict. They count as warnings even in a failing run.
 const WARNINGS: [Finding; 6] = [
@@ -53,7 +54,8 @@ pub struct FailedRuns {
     pub runs: u64,
     /// The seed of the group's first run.
     pub first: u64,
-    /// Details of the first run, such as how many values it lost, or the error that ended it.
+    /// Details of the first run, such as how many values it lost, or the error that ended it. For a warning, this
+    /// is what Maelstrom does about it.
     pub details: Option<String>,
 }
 
@@ -100,7 +102,7 @@ impl RunGroups {
                 with: describe_by_name(name),
                 runs: 0,
                 first: outcome.seed,
-                details: None,
+                details: consequence(name).map(str::to_owned),
             };
             self.warned.entry(name.clone()).or_insert_with(first).runs += 1;
         }
@@ -283,6 +285,7 @@ fn describe(failure: &str) -> String {
         "failures" => "too many failed operations",
         "a node failed" => "a failed node",
         "invalid-output" => "invalid output",
+        CLOSED_CLIENT => "a reply to a closed client",
         PANICS => "panics or uncaught exceptions",
         SERDE_ERRORS => "values that a node could not serialise or load",
         UNREADABLE_REPLIES => "replies that a node could not deserialise",

@@ -94,6 +94,9 @@ pub(crate) const UNREADABLE_REPLIES: &str = "unreadable-replies";
 /// The finding of a run in which serde failed on a message, a claim or the value on a disk.
 pub(crate) const SERDE_ERRORS: &str = "serde-errors";
 
+/// The finding for a valid run in which a node replied to a client that Maelstrom would have closed.
+pub(crate) const CLOSED_CLIENT: &str = "closed-client";
+
 fn is_zero(count: &usize) -> bool {
     *count == 0
 }

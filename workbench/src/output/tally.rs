@@ -228,6 +228,9 @@ impl Tally {
         for (words, group) in self.warnings().iter().zip(self.groups.warned()) {
             rows.add(label, format!("{words}; the first is seed {}", group.first));
             rows.add_whole("", format!("  {}", reproduce(group.first)));
+            if let Some(consequence) = &group.details {
+                rows.add_under(consequence);
+            }
             label = "";
         }
         rows

@@ -34,9 +34,10 @@ pub use crate::compat::{CutOutcome, SeedOutcome};
 use crate::options::Options;
 use crate::output::run_info::RunInfo;
 use crate::output::seed_outcome::{
-    DIRECTED_RACE, FEW_OPERATIONS, OVERLOAD, PANICS, PartitionOutcome, SERDE_ERRORS,
+    CLOSED_CLIENT, DIRECTED_RACE, FEW_OPERATIONS, OVERLOAD, PANICS, PartitionOutcome, SERDE_ERRORS,
     UNREADABLE_REPLIES, UNTRIED_RESTARTS, VACUOUS_SCENARIO,
 };
+use crate::output::tolerated::avoidable_reply;
 use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::run::{FinishedRun, KeptJournal, check, untried_restarts};
 use crate::shrink::FailureKind;
@@ -84,6 +85,11 @@ impl SeedOutcome {
         let mut findings = findings_for_sweep(options, results);
         if kills > 0 && has_untried_restarts(seed, options, recording, results) {
             findings.push(UNTRIED_RESTARTS);
+        }
+        if results.verdict == Verdict::Valid
+            && avoidable_reply(options, &recording.history).is_some()
+        {
+            findings.push(CLOSED_CLIENT);
         }
 
         let values = results.workload.values();

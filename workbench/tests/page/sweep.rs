@@ -64,8 +64,7 @@ fn the_page_of_a_sweep_says_what_failed_and_how_to_see_it() {
     assert_eq!(text(&page, "title"), "Invalid: sweep of mine, seeds 1 to 3");
     assert_eq!(text(&page, "h1"), "✗ Invalid 2 of 3 runs failed");
     assert_eq!(text(&page, ".points"), "1 run with lost values 1 run with no verdict");
-    let passed = text(&page, "#passed tbody tr");
-    assert_eq!(passed, "no partition11", "one run, the first with seed 1");
+    assert_eq!(count(&page, "#passed"), 0, "no run has failed with a partition");
     let tiles = text(&page, ".tiles");
     assert!(tiles.contains("Failed2 1 invalid, 1 without verdict"), "{tiles}");
     assert_eq!(count(&page, ".failing tbody tr"), 2);
@@ -84,6 +83,10 @@ fn valid_runs_are_grouped_by_named_faults_without_an_empty_column() {
     assert_eq!(text(&page, "#passed h2"), "Valid runs");
     assert_eq!(text(&page, "#passed tbody th"), "one node cut off");
     assert_eq!([count(&page, "#passed thead th"), count(&page, "#passed td:empty")], [3, 0]);
+
+    sweep.runs[1]["partitions"] = std::mem::replace(&mut sweep.runs[0]["partitions"], json!([]));
+    let passed = text(&sweep.page(), "#passed tbody tr");
+    assert_eq!(passed, "no partition11", "one run, the first with seed 1");
 }
 
 #[test]
@@ -91,7 +94,8 @@ fn a_warning_about_a_valid_run_is_shown_with_its_command() {
     let mut sweep = StoredSweep::new();
     sweep.runs[0]["findings"] = json!(["invalid-output"]);
     let expected = "Warning: 1 run with invalid output, such as make simulate MODULE=mine SEED=1";
-    assert_eq!(text(&sweep.page(), "#warnings"), expected);
+    let warnings = text(&sweep.page(), "#warnings");
+    assert!(warnings.starts_with(&format!("{expected}. Maelstrom stops reading")), "{warnings}");
 }
 
 #[test]

@@ -30,7 +30,9 @@ use crate::options::Options;
 use crate::options::plan_source::PlanSource;
 use crate::output::panics::panics;
 use crate::output::print::render_no_verdict;
+use crate::output::run_info::RunOutcome;
 use crate::output::stricter::race_note;
+use crate::output::tolerated;
 use crate::report::index::update_index;
 use crate::report::story::store_story;
 use crate::run::rejections::Rejections;
@@ -241,6 +243,10 @@ impl EndedRun {
         if self.options.scenario.is_none() {
             let untried = untried_restarts(run);
             run.info.caveats.extend(untried);
+        }
+        if run.info.outcome == RunOutcome::Valid {
+            let tolerated = tolerated::caveats(&self.options, &run.info, &run.history);
+            run.info.caveats.extend(tolerated);
         }
         if self.watchdog.has_called_service() {
             run.info.caveats.extend(remark_on_service_call(&self.options));

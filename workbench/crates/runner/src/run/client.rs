@@ -70,6 +70,10 @@ impl<P> Clients<P> {
         self.open.swap_remove(&number);
     }
 
+    pub fn is_open(&self, number: u64) -> bool {
+        self.open.contains_key(&number)
+    }
+
     /// Whether the client with this number has ever been opened.
     pub fn exists(&self, number: u64) -> bool {
         number < self.opened

@@ -9,6 +9,7 @@ use crate::excerpt::excerpt;
 use crate::json::value::JsonValue;
 use crate::record::activity::Activity;
 use crate::record::claims::Conflict;
+use crate::record::closed_client::ReplyToClosedClient;
 use crate::record::judgement::Judgement;
 use crate::record::states::NodeTrack;
 use crate::record::value_set::ValueSet;
@@ -254,6 +255,7 @@ pub struct History {
     states: Vec<NodeTrack>,
     conflict: Option<Box<Conflict>>,
     judgement: Option<Box<Judgement>>,
+    reply_to_closed_client: Option<Box<ReplyToClosedClient>>,
 }
 
 impl History {
@@ -311,6 +313,18 @@ impl History {
     /// The result of a custom workload's checker. `None` if the workload is built in.
     pub fn judgement(&self) -> Option<&Judgement> {
         self.judgement.as_deref()
+    }
+
+    /// Records `reply`, unless there was an earlier one.
+    #[doc(hidden)]
+    pub fn add_reply_to_closed_client(&mut self, reply: ReplyToClosedClient) {
+        self.reply_to_closed_client.get_or_insert_with(|| Box::new(reply));
+    }
+
+    /// The run's first reply to a closed client. It isn't stored with the history.
+    #[doc(hidden)]
+    pub fn reply_to_closed_client(&self) -> Option<&ReplyToClosedClient> {
+        self.reply_to_closed_client.as_deref()
     }
 
     /// All events, ordered by their `index`.

@@ -8,6 +8,8 @@ pub mod claims;
 #[doc(hidden)]
 pub mod classification;
 pub mod clocks;
+#[doc(hidden)]
+pub mod closed_client;
 pub mod description;
 pub mod final_reader;
 pub mod history;
