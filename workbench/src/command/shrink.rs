@@ -75,7 +75,7 @@ impl ProcessShrinkArguments {
         print_stderr(&format!("{introduction}, seed {seed}: shrinking, with {runs} at once"));
         print_race_note(&introduction);
         let start = Instant::now();
-        let shrinking = Shrinking::of_processes(&pool, &options, seed, failing)?;
+        let shrinking = Shrinking::of_processes(&pool, &options, seed, failing, None)?;
         let confirmed: Confirmed<ProcessRun> = shrinking.finish(&mut interrupt)?;
 
         print(&confirmed.describe(start.elapsed().as_secs_f64()))?;

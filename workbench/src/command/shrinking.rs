@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use common::Mutex;
@@ -27,6 +27,12 @@ use crate::store::Store;
 /// `workbench shrink` ends its output with this label, followed by the command that reruns the smallest scenario.
 pub(super) const RUN_AGAIN: &str = "\nRun it again: ";
 
+/// How long `sweep` and `watch` shrink a run of real processes. The `shrink` command has no such limit.
+pub(super) const BRIEF_SEARCH: Duration = Duration::from_secs(60);
+
+/// This label precedes the command that continues a search that was cut short.
+pub(super) const SHRINK_FURTHER: &str = "To shrink it further: ";
+
 /// An ongoing search for the smallest failing run. The search runs on another thread, and its result is a `T`.
 pub(super) struct Shrinking<T> {
     search: Background<T>,
@@ -38,6 +44,8 @@ pub(super) struct Shrinking<T> {
 struct Shared<T> {
     is_stopped: AtomicBool,
     progress: Mutex<String>,
+    /// How many operations the smallest run of real processes has so far.
+    operations: AtomicUsize,
     /// The smallest run so far, which becomes the result if the search is abandoned.
     so_far: Mutex<Option<T>>,
 }
@@ -86,11 +94,13 @@ impl<T: Send + 'static> Shrinking<T> {
     }
 
     /// Starts to shrink a run of real processes. `failing` is an earlier failing run of this seed, if there is one.
+    /// At the `deadline`, the search ends with the smallest run so far.
     pub fn of_processes(
         pool: &ProcessPool,
         options: &Options,
         seed: u64,
         failing: Option<ProcessRun>,
+        deadline: Option<Instant>,
     ) -> Result<Shrinking<T>, Error>
     where
         T: From<Confirmed<ProcessRun>>,
@@ -100,7 +110,10 @@ impl<T: Send + 'static> Shrinking<T> {
             let confirmed = shrink_processes(&pool, &options, seed, failing, &mut |progress| {
                 let Progress { best, round, ended, runs } = progress;
                 let (size, runs) = (best.size(), counted(runs, "run"));
+                shared.operations.store(best.operations().len(), Ordering::SeqCst);
+                let has_time = deadline.is_none_or(|deadline| Instant::now() < deadline);
                 shared.report(seed, &format!("{size} in round {round}, {ended} of {runs}"))
+                    && has_time
             });
             confirmed.map(T::from)
         })
@@ -114,6 +127,7 @@ impl<T: Send + 'static> Shrinking<T> {
         let shared = Arc::new(Shared {
             is_stopped: AtomicBool::new(false),
             progress: Mutex::new(String::new()),
+            operations: AtomicUsize::new(usize::MAX),
             so_far: Mutex::new(None),
         });
         shared.report(seed, "the first run");
@@ -124,6 +138,11 @@ impl<T: Send + 'static> Shrinking<T> {
     /// A status message, such as `shrinking seed 3: 2 operations and 1 node after 80 runs`.
     pub fn progress(&self) -> String {
         self.shared.progress.lock().clone()
+    }
+
+    /// How many operations the smallest run of real processes has so far. `usize::MAX` until the search has started.
+    pub fn operations(&self) -> usize {
+        self.shared.operations.load(Ordering::SeqCst)
     }
 
     /// Returns the result if the search has ended. Don't call any method after this one has returned `Some`.
@@ -186,10 +205,27 @@ pub(super) fn scenario_command(
     node: Option<&NodeCommand>,
 ) -> String {
     let path = path.to_string_lossy();
-    make_scenario_command(&path, options, node).unwrap_or_else(|| {
-        let this = std::env::args_os().next().unwrap_or_else(|| "workbench".into());
-        test_command(&this.to_string_lossy(), &["--scenario", &path], node)
-    })
+    match make_scenario_command(&path, options, node) {
+        Some(make) => make.to_string(),
+        None => test_command(&this_program(), &["--scenario", &path], node),
+    }
+}
+
+/// The command line that shrinks the scenario at `path` with real processes.
+pub(super) fn shrink_scenario_command(
+    path: &Path,
+    options: &Options,
+    node: &NodeCommand,
+) -> String {
+    let path = path.to_string_lossy();
+    if let Some(make) = make_scenario_command(&path, options, Some(node)) {
+        return make.with_goal(Goal::Shrink).to_string();
+    }
+    command_line(&this_program(), "shrink", &["--scenario", &path], Some(node))
+}
+
+fn this_program() -> String {
+    std::env::args_os().next().map_or("workbench".into(), |name| name.display().to_string())
 }
 
 /// Like [`scenario_command`], but returns a make command. Returns `None` if there is no equivalent make command.
@@ -197,7 +233,7 @@ pub(super) fn make_scenario_command(
     path: &str,
     options: &Options,
     node: Option<&NodeCommand>,
-) -> Option<String> {
+) -> Option<Invocation> {
     let make = Invocation::read(options.reproduce_with.as_deref()?)?;
     let goal = match node {
         None => Goal::Simulate,
@@ -212,12 +248,21 @@ pub(super) fn make_scenario_command(
         node.is_some() && has_workload(Variable::Challenge) && !has_workload(Variable::Stage);
     let kept = make.only(&[Variable::Stage, Variable::Bin, Variable::Challenge]).with_goal(goal);
     let make = if is_borrowed { kept } else { kept.without(Variable::Challenge) };
-    Some(make.with(Variable::Scenario, path).to_string())
+    Some(make.with(Variable::Scenario, path))
 }
 
 /// The command line `PROGRAM test FLAGS`. If `node` is given, adds `--bin` and the node's arguments.
 pub(super) fn test_command(program: &str, flags: &[&str], node: Option<&NodeCommand>) -> String {
-    let mut words = vec![quoted(program), "test".into()];
+    command_line(program, "test", flags, node)
+}
+
+fn command_line(
+    program: &str,
+    command: &str,
+    flags: &[&str],
+    node: Option<&NodeCommand>,
+) -> String {
+    let mut words = vec![quoted(program), command.into()];
     words.extend(node.map(|node| format!("--bin {}", quoted(node.file.display()))));
     words.extend(flags.iter().map(quoted));
     if let Some(node) = node.filter(|node| !node.arguments.is_empty()) {

@@ -37,6 +37,11 @@ pub(crate) struct ProcessRun {
 }
 
 impl ProcessRun {
+    /// How many operations the clients invoked before the final phase.
+    pub fn operations(&self) -> usize {
+        self.recording.history.pairs().filter(|(_, invoked, _)| !invoked.is_final).count()
+    }
+
     /// Whether the run failed or has no verdict. Returns false if the machine's load may be the cause.
     pub fn has_failed(&self) -> bool {
         let is_valid = self.outcome.as_ref().is_ok_and(|results| results.verdict == Verdict::Valid);

@@ -243,11 +243,14 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
 pub(crate) struct FirstFailure(Arc<Mutex<Option<(SeedOutcome, ProcessRun)>>>);
 
 impl FirstFailure {
-    /// Keeps `run` if it is the most severe failure so far. Among equally severe failures, the lowest seed wins.
+    /// Keeps `run` if it is the most severe failure so far. Among equally severe failures, the smallest run wins.
     fn offer(&self, outcome: &SeedOutcome, run: ProcessRun) {
-        let rank = |outcome: &SeedOutcome| (Reverse(outcome.severity()), outcome.seed);
+        let rank = |outcome: &SeedOutcome, run: &ProcessRun| {
+            (Reverse(outcome.severity()), run.operations(), outcome.seed)
+        };
         let mut kept = self.0.lock();
-        if run.has_failed() && kept.as_ref().is_none_or(|(kept, _)| rank(outcome) < rank(kept)) {
+        let best = kept.as_ref().map(|(outcome, run)| rank(outcome, run));
+        if run.has_failed() && best.is_none_or(|best| rank(outcome, &run) < best) {
             *kept = Some((outcome.clone(), run));
         }
     }

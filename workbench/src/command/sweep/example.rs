@@ -7,17 +7,24 @@ use std::sync::Arc;
 use runner::cluster::program::NodeCommand;
 use runner::cluster::tasks::Program;
 use runner::console::{Console, print_stderr};
+use tokio::time::Instant;
 use world::checker::{Finding, Verdict};
 use world::error::Error;
 use world::record::journal::Journal;
 
 use crate::command::background::Interrupt;
-use crate::command::shrinking::{Shrinking, SmallestSimulation, store_scenario};
+use crate::command::jobs::Jobs;
+use crate::command::shrinking::{
+    BRIEF_SEARCH, SHRINK_FURTHER, Shrinking, SmallestSimulation, shrink_scenario_command,
+    store_scenario,
+};
 use crate::command::single_run::conclude::conclude_with;
+use crate::command::single_run::print_race_note;
 use crate::command::single_run::scenario_file::write_scenario;
 use crate::command::status_line::StatusLine;
 use crate::options::Options;
 use crate::options::plan_source::PlanSource;
+use crate::output::panics::FatalException;
 use crate::output::rows::Rows;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::tally::SmallestRun;
@@ -31,6 +38,7 @@ use crate::store::Store;
 use crate::sweep::Nodes;
 
 /// The failure that a sweep explains: the most severe one so far. If several are equally severe, the earliest is used.
+/// Real processes are slow to shrink, so with them, a much smaller failure also replaces the example.
 pub(super) struct SweepExample<'a> {
     nodes: &'a Nodes,
     /// The node's program, if the nodes are real processes.
@@ -38,11 +46,22 @@ pub(super) struct SweepExample<'a> {
     options: &'a Options,
     sweep: &'a Store,
     failure: Option<SeedOutcome>,
+    /// Identifies the bug, if the failure is the crash of a real process.
+    crash: Option<String>,
     /// A failing run of real processes that can't be shrunk. It is kept because its seed may not reproduce the failure.
     whole_run: Option<ProcessRun>,
     shrinking: Option<Shrinking<Smallest>>,
+    /// Set while a run of real processes is being shrunk, and afterwards if the search was cut short.
+    unfinished: Option<UnfinishedSearch>,
     /// The rows of the sweep's summary that describe the smallest run. Set when shrinking ends.
     rows: Option<Rows>,
+}
+
+#[derive(Clone, Copy)]
+struct UnfinishedSearch {
+    /// How many operations the smallest failing run has so far.
+    operations: usize,
+    deadline: Instant,
 }
 
 enum Smallest {
@@ -70,24 +89,45 @@ impl<'a> SweepExample<'a> {
         sweep: &'a Store,
     ) -> SweepExample<'a> {
         let (failure, whole_run, shrinking, rows) = (None, None, None, None);
-        SweepExample { nodes, node, options, sweep, failure, whole_run, shrinking, rows }
+        SweepExample {
+            nodes,
+            node,
+            options,
+            sweep,
+            failure,
+            whole_run,
+            shrinking,
+            crash: None,
+            unfinished: None,
+            rows,
+        }
     }
 
     pub fn failure(&self) -> Option<&SeedOutcome> {
         self.failure.as_ref()
     }
 
-    /// The seed to use in a suggested `shrink` command. `None` until the sweep has shrunk a failure.
-    pub fn shrinkable_seed(&self) -> Option<u64> {
-        let is_shrunk = self.sweep.has("scenario.toml");
-        self.failure.as_ref().filter(|_| is_shrunk).map(|failure| failure.seed)
+    /// A line that suggests a `shrink` command. `None` until the sweep has shrunk a failure.
+    pub fn shrinking_advice(&self, jobs: Jobs) -> Option<String> {
+        let seed = self.failure.as_ref()?.seed;
+        if !self.sweep.has("scenario.toml") {
+            return None;
+        }
+        if let Some(node) = self.node
+            && self.unfinished.is_some()
+        {
+            let scenario = self.sweep.path().join("scenario.toml");
+            let command = shrink_scenario_command(&scenario, self.options, node);
+            return Some(format!("{SHRINK_FURTHER}{}", jobs.add_to(command)));
+        }
+        Some(format!("To shrink seed {seed}: {}", jobs.add_to(self.options.shrink_command(seed))))
     }
 
     pub fn progress(&self) -> Option<String> {
         self.shrinking.as_ref().map(Shrinking::progress)
     }
 
-    /// If `outcome` is the most severe failure so far, makes it the example, prints it and starts to shrink it.
+    /// If `outcome` is the best failure to explain so far, makes it the example, prints it and starts to shrink it.
     /// If the nodes are real processes, the caller also passes the run that produced `outcome`.
     pub fn offer(
         &mut self,
@@ -95,20 +135,43 @@ impl<'a> SweepExample<'a> {
         run: Option<ProcessRun>,
         status: &StatusLine,
     ) -> Result<(), Error> {
-        if !outcome.is_better_example_than(self.failure.as_ref()) {
+        let is_much_smaller = run.as_ref().is_some_and(|run| self.is_much_smaller(outcome, run));
+        if !is_much_smaller && !outcome.is_better_example_than(self.failure.as_ref()) {
             return Ok(());
         }
+        // A smaller run takes over the current search's deadline, but needs time for a round or two.
+        let deadline = match self.unfinished {
+            Some(search) if is_much_smaller && self.shrinking.is_some() => {
+                search.deadline.max(Instant::now() + BRIEF_SEARCH / 2)
+            }
+            _ => Instant::now() + BRIEF_SEARCH,
+        };
+
         let (options, seed) = (self.options, outcome.seed);
-        let mut text =
-            format!("{}\nTo reproduce it: {}", outcome.headline(), options.reproduce(seed));
+        let crash =
+            run.as_ref().and_then(|run| FatalException::signature_in(run.outcome.as_ref().err()?));
+        let mut text = outcome.headline();
+        if is_much_smaller {
+            text += "\nThis run is smaller, so it is shrunk instead.";
+        }
+        text += &format!("\nTo reproduce it: {}", options.reproduce(seed));
         // The headline has only the error's first line. Print the other lines too, which include the node's stderr.
         if let Some((_, details)) = outcome.error.as_ref().and_then(|error| error.split_once('\n'))
+            && (crash.is_none() || crash != self.crash)
         {
             text += &format!("\n{details}\n");
         }
-        status.suspend(|| print_stderr(&text));
+        status.suspend(|| {
+            print_stderr(&text);
+            // Real runs end in any order, so the summary may describe another seed.
+            if run.is_some() {
+                print_race_note(&options.for_seed(seed).introduction());
+            }
+        });
+
         *self = SweepExample {
             failure: Some(outcome.clone()),
+            crash,
             ..SweepExample::new(self.nodes, self.node, options, self.sweep)
         };
         self.discard();
@@ -124,9 +187,32 @@ impl<'a> SweepExample<'a> {
             Nodes::Simulated(program) => {
                 Shrinking::of_simulation(program, options, seed, Effort::Brief)?
             }
-            Nodes::Processes(pool) => Shrinking::of_processes(pool, options, seed, run)?,
+            Nodes::Processes(pool) => {
+                let operations = run.as_ref().map_or(usize::MAX, ProcessRun::operations);
+                self.unfinished = Some(UnfinishedSearch { operations, deadline });
+                Shrinking::of_processes(pool, options, seed, run, Some(deadline))?
+            }
         });
         Ok(())
+    }
+
+    /// Whether `run` is as severe as the example, and has less than half as many operations as its smallest run so far.
+    fn is_much_smaller(&self, outcome: &SeedOutcome, run: &ProcessRun) -> bool {
+        let (Some(example), Some(search)) = (&self.failure, self.unfinished) else { return false };
+        let so_far = self.shrinking.as_ref().map_or(usize::MAX, Shrinking::operations);
+        outcome.severity() == example.severity()
+            && 2 * run.operations() < so_far.min(search.operations)
+            && !has_only_too_few_successes(run)
+    }
+
+    fn end_shrinking(&mut self, result: Result<Smallest, Error>, interrupt: &mut Interrupt) {
+        match (&result, &mut self.unfinished) {
+            (Ok(Smallest::Processes(confirmed)), Some(search)) if confirmed.shrunk.is_cut_short => {
+                search.operations = confirmed.shrunk.case.operations().len();
+            }
+            _ => self.unfinished = None,
+        }
+        self.rows = Some(self.store_smallest(result, interrupt));
     }
 
     /// If shrinking has just ended, stores the smallest run and returns true.
@@ -135,7 +221,7 @@ impl<'a> SweepExample<'a> {
             return false;
         };
         self.shrinking = None;
-        self.rows = Some(self.store_smallest(result, interrupt));
+        self.end_shrinking(result, interrupt);
         true
     }
 
@@ -148,7 +234,7 @@ impl<'a> SweepExample<'a> {
     pub fn finish(&mut self, has_failures: bool, interrupt: &mut Interrupt) {
         if let Some(shrinking) = self.shrinking.take() {
             let result = shrinking.finish(interrupt);
-            self.rows = Some(self.store_smallest(result, interrupt));
+            self.end_shrinking(result, interrupt);
         }
         let Some(failure) = self.failure.clone() else {
             let why = if interrupt.is_requested() {

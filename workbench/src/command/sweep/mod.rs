@@ -150,9 +150,8 @@ pub(super) fn sweep(
     if let Some(remark) = remark_on_service_call(options).filter(|_| nodes.have_called_service()) {
         print_stderr(wrap("", "", &remark).trim_end());
     }
-    if let Some(seed) = example.shrinkable_seed() {
-        let shrink = limits.jobs.add_to(options.shrink_command(seed));
-        print_stderr(&format!("To shrink seed {seed}: {shrink}"));
+    if let Some(advice) = example.shrinking_advice(limits.jobs) {
+        print_stderr(&advice);
     }
     print_hint(&options.store, &options.prune());
     let count = seeds.end - seeds.start;

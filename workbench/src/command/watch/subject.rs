@@ -11,7 +11,7 @@ use world::text::{joined, quoted};
 use super::changes::FileChanges;
 use super::program::WatchedProgram;
 use crate::assessment::Tester;
-use crate::command::shrinking::{make_scenario_command, test_command};
+use crate::command::shrinking::{make_scenario_command, shrink_scenario_command, test_command};
 use crate::command::subprocess::stage_program::{StageProgram, stage_crate};
 use crate::options::Options;
 
@@ -56,15 +56,24 @@ impl WatchSubject {
     /// Copies a scenario to a path that survives the next change, so that the user can test a fix with the scenario.
     /// Returns the command that runs the copy.
     pub fn keep_scenario(&self, scenario: &Path, flags: &[String]) -> Result<String, Error> {
-        let kept = self.store().with_file_name(match self {
-            WatchSubject::Stage(program) => format!("{}.toml", program.stage),
-            WatchSubject::Program(_) => "smallest.toml".into(),
-        });
+        let kept = self.kept_scenario();
         fs::copy(scenario, &kept).map_err(Error::path("write", &kept))?;
         let kept = kept.to_string_lossy();
         let make =
             parse(flags).and_then(|options| make_scenario_command(&kept, &options, self.node()));
-        Ok(make.unwrap_or_else(|| self.test_command(&["--scenario", &kept])))
+        Ok(make.map_or_else(|| self.test_command(&["--scenario", &kept]), |make| make.to_string()))
+    }
+
+    /// The command that shrinks a program's kept scenario further.
+    pub fn shrink_command(&self, flags: &[String]) -> Option<String> {
+        Some(shrink_scenario_command(&self.kept_scenario(), &parse(flags)?, self.node()?))
+    }
+
+    fn kept_scenario(&self) -> PathBuf {
+        self.store().with_file_name(match self {
+            WatchSubject::Stage(program) => format!("{}.toml", program.stage),
+            WatchSubject::Program(_) => "smallest.toml".into(),
+        })
     }
 
     /// The `test` command with these flags, as a person would type it.

@@ -3,13 +3,14 @@
 use std::time::Duration;
 use std::{fmt, fs};
 
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 use world::error::{Error, WRONG_ARGUMENTS};
 use world::text::wrap;
 
 use super::Round;
 use super::runs::story;
 use crate::assessment::Swept;
+use crate::command::shrinking::{BRIEF_SEARCH, SHRINK_FURTHER};
 use crate::command::status_line::status_message;
 use crate::command::subprocess::child::{self, Finished};
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome};
@@ -99,19 +100,30 @@ impl<O: Observer> Round<'_, O> {
         let mut why_whole = failing.why_not_shrinkable().map(str::to_owned);
         if why_whole.is_none() {
             let shrunk = self.shrink(failing.seed).await?;
-            if shrunk.status.code() != Some(WRONG_ARGUMENTS.into()) {
+            let has_timed_out =
+                self.shrinking_timeout().is_some_and(|timeout| start.elapsed() >= timeout);
+            if has_timed_out && shrunk.stdout.is_empty() {
+                why_whole = Some("the seed did not fail again within a minute".to_owned());
+            } else if shrunk.status.code() == Some(WRONG_ARGUMENTS.into()) {
+                why_whole = shrunk.stderr.lines().last().map(str::to_owned);
+            } else {
                 let mut outcome = self.read_run(RoundKind::Invalid, story(&shrunk))?;
                 let scenario = self.subject.store().join("latest/scenario.toml");
                 outcome.smallest = fs::read_to_string(&scenario).ok();
                 if outcome.smallest.is_some() {
                     let command = self.subject.keep_scenario(&scenario, self.flags())?;
                     outcome.text += &format!("\nTo run it: {command}\n");
+                    if has_timed_out
+                        && let Some(command) = self.subject.shrink_command(self.flags())
+                    {
+                        outcome.text += &format!("{SHRINK_FURTHER}{}\n", self.jobs.add_to(command));
+                    }
                 }
                 let seconds = start.elapsed().as_secs_f64();
-                outcome.headline = format!("{} Shrunk in {seconds:.1} s.", failing.headline());
+                let ending = if has_timed_out { "Stopped shrinking after" } else { "Shrunk in" };
+                outcome.headline = format!("{} {ending} {seconds:.1} s.", failing.headline());
                 return Ok(outcome);
             }
-            why_whole = shrunk.stderr.lines().last().map(str::to_owned);
         }
         let mut outcome = match (&failing.error, self.subject) {
             // Don't rerun the seed: the error has been shown already, and a real node may not crash again.
@@ -125,6 +137,17 @@ impl<O: Observer> Round<'_, O> {
         Ok(RoundOutcome { headline: failing.headline(), ..outcome })
     }
 
+    /// A simulation's search limits its work instead, so that it is deterministic.
+    fn shrinking_timeout(&self) -> Option<Duration> {
+        matches!(self.subject, WatchSubject::Program(_)).then_some(BRIEF_SEARCH)
+    }
+
+    /// Waits until shrinking should end with the smallest run so far.
+    async fn end_of_shrinking(&self) {
+        let limit = self.shrinking_timeout().unwrap_or(Duration::MAX);
+        let _ = timeout(limit, self.interruption.requested()).await;
+    }
+
     /// Runs the `shrink` command, shows its progress, and forwards Ctrl-C to it.
     async fn shrink(&self, seed: u64) -> Result<Finished, Error> {
         self.observer.doing(&format!("shrinking seed {seed}"));
@@ -136,8 +159,7 @@ impl<O: Observer> Round<'_, O> {
             &[self.flags_of_run(self.flags(), seed), self.jobs.words()].concat(),
         );
         self.interruption.set_shrinking(true);
-        let finished =
-            child::run_observed(&mut command, &[], show, self.interruption.requested()).await;
+        let finished = child::run_observed(&mut command, &[], show, self.end_of_shrinking()).await;
         self.interruption.set_shrinking(false);
         match finished? {
             finished if self.interruption.is_requested() && finished.stdout.is_empty() => {
