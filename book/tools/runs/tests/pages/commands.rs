@@ -9,13 +9,16 @@ use crate::runs::{COMPARISONS, RUNS};
 use crate::small_runs::{SCENARIOS, SHRUNK};
 use crate::{chapters, electives, solutions, sources};
 
-/// Commands that no test of the pages runs: the help, and runs of a reader's own stages.
-const NOT_RUN: [&str; 5] = [
+/// Commands that no test of the pages runs: the help, and runs of a reader's own stages and programs. The CI step
+/// `own_node` runs the last one.
+const NOT_RUN: [&str; 7] = [
     "make simulate MODULE=echo FLAGS=--help",
     "make simulate MODULE=my-stage SEED=1",
     "make simulate MODULE=my-tree SEED=1",
     "make simulate MODULE=my-broadcast-3e SEED=1",
     "make simulate MODULE=my-txn-6b SCENARIO=same-key.toml",
+    "make sweep CHALLENGE=broadcast-3c BIN=../my-node/target/debug/my-node SEEDS=20",
+    "make shrink CHALLENGE=broadcast-3c BIN=../own-node/target/debug/own-node",
 ];
 
 #[test]
