@@ -1,6 +1,7 @@
 //! Simulated runs of small servers that lose values, and how the losses are explained.
 
 pub mod chance;
+mod clues;
 mod servers;
 mod simulated;
 mod truth;

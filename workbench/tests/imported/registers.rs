@@ -25,6 +25,15 @@ fn a_register_may_show_an_indeterminate_write_but_not_a_failed_one() {
 }
 
 #[test]
+fn a_replica_keeps_its_name_in_an_explanation() {
+    for name in ["localhost:2380", "http://db/1", "eu west", "c1"] {
+        let read = format!(":f :read, :node \"{name}\"");
+        let history = REGISTER.replace("LAST", "3").replace(":f :read", &read);
+        assert_check(history, "", 1, &format!("read 3 at {name}"));
+    }
+}
+
+#[test]
 fn the_guides_example_is_explained() {
     insta::assert_snapshot!("stale_read", check(include_str!("stale-read.edn"), "").1);
 }

@@ -27,6 +27,7 @@ crate::tests![
     the_list_has_every_challenge_and_fits_a_terminal,
     a_challenge_is_shown_with_its_flags_and_targets,
     a_readers_challenges_are_available_in_a_clone,
+    a_challenge_with_a_stray_word_is_rejected,
     help_mentions_the_flag,
 ];
 
@@ -297,5 +298,26 @@ fn help_mentions_the_flag() {
         assert!(text.contains(words), "{line}:\n{text}");
         assert!(text.lines().all(|line| line.chars().count() <= 80), "{line}:\n{text}");
         assert_eq!(status, Some(0), "{line}");
+    }
+}
+
+fn a_challenge_with_a_stray_word_is_rejected() {
+    let clone = TempDir::new().expect("a folder");
+    fs::create_dir(clone.path().join("workbench")).expect("a folder");
+    for (flags, advice) in [
+        ("\"$(echo) --rate 7\"", "remove the quotes"),
+        ("echo", "write `$(echo)`"),
+        ("$(echo) --rate 7 fast", "challenges.mk:2: `fast` is neither"),
+        ("$(echo) --strict fast", "`fast` is neither"),
+        ("$(echo) –-rate 7", "`--rate`"),
+        ("--rate 7", "there is no workload"),
+    ] {
+        let lines = format!("echo = -w echo\nmine = {flags}\n");
+        fs::write(clone.path().join("workbench/challenges.mk"), lines).expect("a file");
+        for command in ["test", "sweep", "shrink"] {
+            let (status, text) =
+                workbench_in(clone.path(), &format!("{command} --challenge mine --bin true"));
+            assert!(status == REJECTED && text.contains(advice), "{command}, {flags}: {text}");
+        }
     }
 }

@@ -21,6 +21,8 @@ crate::tests![
     a_sweep_without_a_smallest_run_says_why,
     a_run_that_passes_when_it_runs_again_is_not_the_example,
     warnings_of_valid_runs_are_counted,
+    a_failure_names_its_race_and_blames_no_partition,
+    a_second_init_ok_gets_a_warning_about_maelstrom,
     progress_is_printed_without_a_terminal,
     ctrl_c_compares_the_seeds_so_far,
     a_run_that_a_correct_server_can_fail_is_not_shrunk,
@@ -158,6 +160,32 @@ fn the_summary_does_not_wait_for_the_smallest_run() {
     let finished = ends(running.finish(), Some(130), &[]);
     assert!(stdout().contains("The search was cut short"), "{}", stdout());
     assert!(stored(&finished, "example/scenario.toml").contains("generate"));
+    let (_, command) = finished.stderr.split_once("To shrink it further: ").expect("a command");
+    assert!(command.contains(" shrink --bin sh --scenario "), "{command}");
+}
+
+fn a_failure_names_its_race_and_blames_no_partition() {
+    // Seed 3 passes. In seed 4, the node exits at the first payload that isn't a string.
+    let script = r#"while read -r line; do case $line in
+        *init*) reply '"type":"init_ok"';;
+        *Please*) reply '"type":"echo_ok",'"$(echo "$line" | grep -o '"echo":"[^"]*"')";;
+        *) exit 1;;
+    esac; done"#;
+    let finished = scripted("sweep", script).flags("--challenge echo --seed 3 --seeds 2").run();
+    let note = "the race \"unusual values\", which Maelstrom doesn't have. Requests have";
+    let finished = ends(finished, Some(255), &["1 valid", note]);
+    assert!(!finished.stdout.contains("partition"), "{}", finished.stdout);
+    assert!(stored(&finished, "report.html").contains("which Maelstrom"));
+}
+
+fn a_second_init_ok_gets_a_warning_about_maelstrom() {
+    let script = r#"read -r line; reply '"type":"init_ok"'; reply '"type":"init_ok"'
+        while read -r line; do reply '"type":"generate_ok","id":'$((id += 1)); done"#;
+    for (command, flags) in [("test", "--seed 1"), ("sweep", "--seeds 1 --no-draw")] {
+        let launcher =
+            scripted(command, script).flags("-w unique-ids --node-count 1 --time-limit 0.3");
+        ends(launcher.flags(flags).run(), Some(0), &["Maelstrom may stop reading"]);
+    }
 }
 
 fn a_sweep_without_a_smallest_run_says_why() {

@@ -61,6 +61,7 @@ fn a_variable_without_effect_is_rejected() {
         ("run MODULE=echo STAGE=echo", "STAGE= is another name for MODULE="),
         ("run MODULE=echo BIN=node.py", "BIN= replaces MODULE="),
         ("sweep MODULE=echo BIN=node.py CHALLENGE=echo", "BIN= replaces MODULE="),
+        ("simulate BIN=node.py", "pass BIN= and CHALLENGE= to `make run`"),
         ("lab BIN=node.py CHALLENGE=echo", "BIN= has no effect on `make lab`"),
         ("lab PUZZLE=first MODULE=echo", "MODULE= has no effect with PUZZLE="),
         ("watch MODULE=echo PUZZLE=first", "PUZZLE= has no effect on `make watch`"),
