@@ -163,7 +163,7 @@ impl Builder for Cargo {
     fn build(&self, build: &Build) -> Result<PathBuf, MakeError> {
         if self.last_built().is_none() {
             print_stderr(
-                "The first build takes a minute or two, and so does building the first simulation.",
+                "The first build takes a minute or two, and so does the first simulation.",
             );
         }
         build.run(&[])
