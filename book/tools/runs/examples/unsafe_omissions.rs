@@ -1,5 +1,5 @@
 //! Tests the rule tests: omits each rule of `unsafe_omissions.toml` from every stage that has the rule's test. The test
-//! must not pass there. It may be unable to reach its situation, but then it says so, and this program lists the case.
+//! must reach its situation there, and fail.
 //!
 //! This is an example and not a test, so that only `make soak` has to compile these servers.
 
@@ -41,7 +41,7 @@ fn main() -> ExitCode {
             }
             Outcome::Broken(_) | Outcome::OtherBug(_) => caught += 1,
             Outcome::NotTested(why) => {
-                eprintln!("{stage} with {omission}: not tested. {why}");
+                eprintln!("error: {stage} with {omission} is not tested. {why}");
                 untested += 1;
             }
             _ => {
@@ -51,5 +51,5 @@ fn main() -> ExitCode {
         }
     }
     eprintln!("Unsafe omissions: {caught} caught, {untested} not tested, {errors} errors.");
-    if errors == 0 && caught > 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if errors == 0 && untested == 0 && caught > 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

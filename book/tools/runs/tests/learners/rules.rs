@@ -1,8 +1,11 @@
 //! The rule tests accept correct designs, and find bugs in servers whose messages differ from the stages'.
 
-use book_rules::{Outcome, Subject, rules_of};
+use std::sync::Arc;
 
-use super::design::twisted_subject;
+use book_rules::{Outcome, Subject, rules_of};
+use common::{Handler, Node, Result};
+
+use super::design::{pause, twisted_subject};
 use super::raft::Twist::{self, *};
 use super::registers::Twist::{LastReplyWins, Paxos, PromisesNotSaved, Retries};
 use super::{multi_paxos, raft, registers};
@@ -125,6 +128,34 @@ fn a_test_that_cannot_reach_its_situation_does_not_pass() {
     let rule = rules.iter().find(|rule| rule.name == FIGURE_8).expect(FIGURE_8);
     let outcome = rule.test(&raft(&[EmptyEntryPerTerm, Figure8]));
     assert!(matches!(outcome, Outcome::NotTested(_)), "{outcome:?}");
+}
+
+/// Our Raft with a no-op entry, but it takes 2 ms to handle each request.
+struct SlowRaft(Arc<stage_raft_snapshots::Server>);
+
+impl Handler for SlowRaft {
+    type Request = <stage_raft_snapshots::Server as Handler>::Request;
+    type Response = <stage_raft_snapshots::Server as Handler>::Response;
+
+    fn init(node: Node) -> Self {
+        SlowRaft(Arc::new(Handler::init(node)))
+    }
+
+    fn start(self: Arc<Self>) {
+        self.0.clone().start();
+    }
+
+    async fn handle_from(&self, src: &str, request: Self::Request) -> Result<Self::Response> {
+        pause(2).await;
+        self.0.handle_from(src, request).await
+    }
+}
+
+#[test]
+fn a_slow_server_reaches_the_situation_of_figure_8() {
+    let rules = rules_of("raft-log");
+    let rule = rules.iter().find(|rule| rule.name == FIGURE_8).expect(FIGURE_8);
+    assert_eq!(rule.test(&Subject::of::<SlowRaft>()), Outcome::Passed);
 }
 
 #[test]
