@@ -186,8 +186,12 @@ impl<'a> CourseTable<'a> {
         let progress = &StageStatus { stage, line: &self.status };
         let assessor = Assessor { requirements, seeds, tester, progress };
         Ok(match assessor.assess().await?.result {
-            Ok(_) if requirements.are_whole() => StageResult {
-                words: format!("meets it{}", requirements.describe_waiver()),
+            Ok(rule_tests) if requirements.are_whole() => StageResult {
+                words: format!(
+                    "meets it{}{}",
+                    requirements.describe_waiver(),
+                    summary_of(&rule_tests)
+                ),
                 is_met: true,
                 advice: String::new(),
             },
@@ -258,10 +262,14 @@ fn describe(failure: &Failure) -> String {
         }
         Failure::Overloaded { .. } => "could not be judged on a busy machine".to_owned(),
         Failure::NoEvidence(_) => "answers too few requests to be judged".to_owned(),
-        Failure::RuleTestsDoNotCompile(_) | Failure::BrokenRule(_) => {
-            "fails its rule tests".to_owned()
-        }
+        Failure::RuleTestsDoNotCompile(_) => "has rule tests that do not compile".to_owned(),
+        Failure::BrokenRule(_) => "fails its rule tests".to_owned(),
     }
+}
+
+/// The last line of the rule tests' output, as a further sentence. It says if some rules were not tested.
+fn summary_of(rule_tests: &str) -> String {
+    rule_tests.lines().last().map(|summary| format!(". {summary}")).unwrap_or_default()
 }
 
 fn first_line(text: &str) -> String {
