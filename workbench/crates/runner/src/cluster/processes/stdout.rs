@@ -3,7 +3,7 @@
 use common::{Lines, Message, excerpt, excerpt_of};
 use serde_json::value::{RawValue, to_raw_value};
 use tokio::io::AsyncRead;
-use world::json::fields::{Fields, in_words, string};
+use world::json::fields::{Fields, in_words, is_whole_number, string};
 use world::record::activity::without_colours;
 
 use super::channel::Sender;
@@ -52,10 +52,10 @@ fn read(line: &[u8]) -> (Option<Message>, Option<String>) {
         .and_then(|(value, rest)| Ok((message(value)?, rest)))
     {
         Err(reason) => (None, Some(reason)),
-        Ok(((message, repeated), rest)) => {
+        Ok(((message, warning), rest)) => {
             let more = (!rest.trim_ascii().is_empty())
                 .then(|| "more follows on the line, and is ignored".to_owned());
-            (Some(message), more.or(repeated).or(mark))
+            (Some(message), more.or(warning).or(mark))
         }
     }
 }
@@ -72,7 +72,7 @@ fn first_value(line: &[u8]) -> Result<(&RawValue, &[u8]), String> {
     }
 }
 
-/// Parses a message. If a field appears twice, the last value is used and a warning is returned too. An unknown field
+/// Parses a message. A repeated field or a wrong `id` is tolerated, and a warning is returned too. An unknown field
 /// is an error, as specified under "Messages" in Maelstrom's protocol documentation.
 fn message(value: &RawValue) -> Result<(Message, Option<String>), String> {
     let kind = match value.get().as_bytes()[0] {
@@ -95,7 +95,9 @@ fn message(value: &RawValue) -> Result<(Message, Option<String>), String> {
     };
     let (src, dest) = (name("src")?.into_owned(), name("dest")?.into_owned());
     let body = fields.take("body").ok_or("its \"body\" is missing")?;
-    fields.take_text("id");
+    let wrong_id = fields.take_text("id").filter(|id| !is_whole_number(id));
+    let wrong_id = wrong_id
+        .map(|id| format!("its \"id\" is {}, and is ignored: omit that field", excerpt(id)));
     if let Some((name, _)) = fields.iter().next() {
         return Err(format!("a message has no field \"{}\"", excerpt(name)));
     }
@@ -110,7 +112,7 @@ fn message(value: &RawValue) -> Result<(Message, Option<String>), String> {
             (body, Some(given_twice(name, "its body")))
         }
     };
-    Ok((Message { src, dest, body }, repeated))
+    Ok((Message { src, dest, body }, repeated.or(wrong_id)))
 }
 
 fn given_twice(name: &str, of: &str) -> String {
@@ -124,7 +126,7 @@ mod tests {
     #[test]
     fn a_line_that_is_not_a_message_has_a_reason() {
         let message = r#"{"id":7,"src":"n0","dest":"n1","body":{"type":"x"}}"#;
-        for line in [message, &format!("  {message}\r"), &message.replace('7', "null")] {
+        for line in [message, &format!("  {message}\r")] {
             let (message, reason) = read(line.as_bytes());
             assert!(message.is_some() && reason.is_none(), "{line}: {reason:?}");
         }
@@ -169,6 +171,10 @@ mod tests {
         for (line, expected) in [
             (format!("{message} and so on"), more),
             (message.repeat(2), more),
+            (
+                message.replace("{\"src", "{\"id\":null,\"src"),
+                "its \"id\" is null, and is ignored: omit that field",
+            ),
             (format!("\u{feff}{message}"), mark),
             (message.replace("{\"src", "{\"src\":\"n7\",\"src"), in_message),
             (message.replace("{\"type", "{\"type\":1,\"type"), in_body),
