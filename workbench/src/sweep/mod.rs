@@ -240,9 +240,9 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
 
 /// Saves a failing run of real processes. Such runs aren't deterministic, so the same seed may not fail again.
 #[derive(Clone, Default)]
-pub(crate) struct FirstFailure(Arc<Mutex<Option<(SeedOutcome, ProcessRun)>>>);
+pub(crate) struct KeptFailure(Arc<Mutex<Option<(SeedOutcome, ProcessRun)>>>);
 
-impl FirstFailure {
+impl KeptFailure {
     /// Keeps `run` if it is the most severe failure so far. Among equally severe failures, the smallest run wins.
     fn offer(&self, outcome: &SeedOutcome, run: ProcessRun) {
         let rank = |outcome: &SeedOutcome, run: &ProcessRun| {
@@ -276,17 +276,17 @@ impl Throttle {
     }
 }
 
-/// Runs one seed with real processes. `first_failure` may keep the run. Returns `None` if the run was cancelled.
+/// Runs one seed with real processes. `kept_failure` may keep the run. Returns `None` if the run was cancelled.
 fn judge_processes(
     pool: &ProcessPool,
     options: &Options,
     seed: u64,
-    first_failure: &FirstFailure,
+    kept_failure: &KeptFailure,
 ) -> Option<SeedOutcome> {
     match pool.run_seed(options, seed) {
         Ok(run) => {
             let outcome = SeedOutcome::of_processes(seed, &run).with_logged(&run.logged_problems());
-            first_failure.offer(&outcome, run);
+            kept_failure.offer(&outcome, run);
             Some(outcome)
         }
         Err(Error::Interrupted) => None,
@@ -301,7 +301,7 @@ struct Worker {
     /// The seeds that no worker has started yet.
     seeds: Arc<Mutex<Range<u64>>>,
     outcomes: Sender<SeedOutcome>,
-    first_failure: FirstFailure,
+    kept_failure: KeptFailure,
     /// `None` if this worker continues even while a failing run is being shrunk.
     throttle: Option<Throttle>,
 }
@@ -326,7 +326,7 @@ impl Worker {
         let judged = catch_panic(|| match &self.nodes {
             Nodes::Simulated(program) => Some(judge_seed(program, &self.options, seed)),
             Nodes::Processes(pool) => {
-                judge_processes(pool, &self.options, seed, &self.first_failure)
+                judge_processes(pool, &self.options, seed, &self.kept_failure)
             }
         });
         // A custom workload can panic. Without an outcome, the sweep would stop early and look successful.
@@ -342,7 +342,7 @@ pub struct Sweep {
     outcomes: Receiver<SeedOutcome>,
     /// The pool for this sweep's runs, if the nodes are real processes.
     pool: Option<ProcessPool>,
-    first_failure: FirstFailure,
+    kept_failure: KeptFailure,
     throttle: Throttle,
 }
 
@@ -387,7 +387,7 @@ impl Sweep {
         let sweep = Sweep {
             outcomes,
             pool: nodes.pool().cloned(),
-            first_failure: FirstFailure::default(),
+            kept_failure: KeptFailure::default(),
             throttle: Throttle::default(),
         };
         let seeds = Arc::new(Mutex::new(seeds));
@@ -397,7 +397,7 @@ impl Sweep {
                 options: options.clone(),
                 seeds: seeds.clone(),
                 outcomes: sender.clone(),
-                first_failure: sweep.first_failure(),
+                kept_failure: sweep.kept_failure(),
                 throttle: if index < unthrottled { None } else { Some(sweep.throttle()) },
             };
             thread::Builder::new()
@@ -410,8 +410,8 @@ impl Sweep {
 
     /// A handle to the sweep's most severe failing run. Only sweeps of real processes keep such a run. The handle stays
     /// valid after the sweep is dropped.
-    pub(crate) fn first_failure(&self) -> FirstFailure {
-        self.first_failure.clone()
+    pub(crate) fn kept_failure(&self) -> KeptFailure {
+        self.kept_failure.clone()
     }
 
     pub(crate) fn throttle(&self) -> Throttle {

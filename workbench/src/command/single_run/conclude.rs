@@ -7,6 +7,7 @@ use indicatif::DecimalBytes;
 use runner::console::{self, Console};
 use world::checker::Verdict;
 use world::error::Error;
+use world::text::wrap;
 use world::workload::Results;
 
 pub use crate::compat::conclude_run as conclude;
@@ -14,6 +15,7 @@ use crate::options::Options;
 use crate::options::plan_source::PlanSource;
 use crate::output::print::{render_places, render_summary_with};
 use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::output::stricter::race_note;
 use crate::report::REPORT;
 use crate::report::index::update_index_around;
 use crate::report::render::{render, render_report};
@@ -59,7 +61,11 @@ pub(crate) fn conclude_with(
 /// Fails without changing any file if the run is missing, is damaged, has no verdict or cannot be written.
 pub fn judge_again(path: &Path, console: &Console) -> Result<(Results, String), Error> {
     let store = Store::open(path)?;
-    if let RunOutcome::NoVerdict(why) = RunInfo::read(&store)?.outcome {
+    let info = RunInfo::read(&store)?;
+    if let RunOutcome::NoVerdict(mut why) = info.outcome {
+        if let Some(note) = race_note(&info.introduction) {
+            why += &format!("\n\n{}", wrap("", "", &note).trim_end());
+        }
         let path = path.display();
         return Err(Error::Asked(format!(
             "the run in {path} has no verdict and cannot get one, because it did not finish. \

@@ -67,7 +67,7 @@ impl<'a, 'example> Collector<'a, 'example> {
 
     /// Follows `sweep` to its end. After Ctrl-C, returns without waiting for the runs in progress.
     pub fn collect(mut self, sweep: Sweep, interrupt: &mut Interrupt) -> Result<Tally, Error> {
-        let first_failure = sweep.first_failure();
+        let kept_failure = sweep.kept_failure();
         let throttle = sweep.throttle();
         let mut sweep = sweep.in_order(self.seeds.start);
         while !self.tally.says_enough() {
@@ -79,7 +79,7 @@ impl<'a, 'example> Collector<'a, 'example> {
             let next = sweep.next(POLL);
             // With real processes, report a failure as soon as it occurs. Simulated failures are reported in seed order
             // instead, so that the output is deterministic.
-            if let Some((outcome, run)) = first_failure.take() {
+            if let Some((outcome, run)) = kept_failure.take() {
                 self.example.offer(&outcome, Some(run), &self.status)?;
             }
             match next {
