@@ -44,7 +44,8 @@ fn hashes(runs: &[JudgedRun], part: fn(&JudgedRun) -> Vec<u8>) -> String {
 }
 
 /// These hashes are never updated automatically. Only a hash of results may change, and only if a result was wrong or
-/// an explanation is reworded. The journals without outages date from commit d4d4841.
+/// an explanation is reworded. Apart from the services' error texts, the journals without outages date from commit
+/// d4d4841.
 #[test]
 fn five_seeds_of_every_workload_give_the_same_journal_history_and_results() {
     let mut lines = vec![];
