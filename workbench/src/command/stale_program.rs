@@ -6,6 +6,11 @@
 //! /my\ node/target/debug/node: /my\ node/src/main.rs /my\ node/src/rpc.rs
 //! ```
 
+#![expect(
+    clippy::disallowed_types,
+    reason = "files have wall-clock times, and nothing here is simulated"
+)]
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
