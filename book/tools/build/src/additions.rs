@@ -7,9 +7,9 @@ use std::path::Path;
 
 use crate::Error;
 
-/// The command in "Setup", and the comment that tells a reader of the Markdown how to complete it.
+/// The command in "Setup", and the sentence that tells a reader of the Markdown how to complete it.
 const CLONE: &str = "git clone ADDRESS";
-const CLONE_COMMENT: &str = "  # copy ADDRESS from the Code button on GitHub";
+const CLONE_ADVICE: &str = " Replace ADDRESS with the address under its Code button on GitHub.";
 
 /// Completes the HTML of a page. `source` is the folder of the Markdown files, and `repository` is the address that
 /// the book was built with, if any.
@@ -21,9 +21,9 @@ pub fn complete(html: &str, source: &Path, repository: Option<&str>) -> Result<S
         Ok(if svg.contains("<a href=") { format!("<div>{svg}</div>") } else { block.to_owned() })
     })?;
     Ok(match repository {
-        Some(address) => html
-            .replace(CLONE, &format!("git clone {}", escape(address)))
-            .replace(CLONE_COMMENT, ""),
+        Some(address) => {
+            html.replace(CLONE, &format!("git clone {}", escape(address))).replace(CLONE_ADVICE, "")
+        }
         None => html,
     })
 }

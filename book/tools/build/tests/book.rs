@@ -92,14 +92,16 @@ fn only_a_picture_with_links_becomes_part_of_its_page() {
 fn setup_clones_the_repository_that_the_book_was_built_for() {
     let setup = Book::here().read("book/src/setup.md").unwrap();
     let command = setup.lines().find(|line| line.starts_with("git clone ")).unwrap();
+    let (_, advice) = setup.lines().find_map(|line| line.split_once("Clone the")).unwrap();
     let built_with = |config: &str| {
-        let repository = Repository::with_page(&format!("```sh\n{command}\n```\n"))
+        let repository = Repository::with_page(&format!("{advice}\n\n```sh\n{command}\n```\n"))
             .with("book/book.toml", config);
         fs::read_to_string(build(&repository.book(), None).unwrap()).unwrap()
     };
     assert!(built_with("").contains(command));
     let html = built_with("output.html.git-repository-url = 'https://example.org/a/b'");
     assert!(html.contains("git clone https://example.org/a/b gossip-glomers\n"), "{html}");
+    assert!(!html.contains("ADDRESS"), "{html}");
 }
 
 #[test]

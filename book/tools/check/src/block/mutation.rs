@@ -25,7 +25,7 @@ struct Omission {
 
 /// The mutation's description, diff and commands, with the link anchor `#mutation-NAME`.
 ///
-/// If later commands on the page need the change, the option `undo=later` puts the last command into a comment. If the
+/// If later commands on the page need the change, the option `undo=later` leaves undoing it to the page. If the
 /// page has already given the same commands, `commands=above` omits them.
 pub fn mutation(mark: &Mark, repository: &Repository) -> Result<String, String> {
     let name = mark.source();
@@ -79,9 +79,7 @@ fn block(
     let restore = format!("git restore {}", path.display());
     let commands = match mark.words[1..].join(" ").as_str() {
         "" => fenced("sh", &[run, &restore]),
-        "undo=later" => {
-            fenced("sh", &[run, &format!("# Keep the change for now. To undo it: {restore}")])
-        }
+        "undo=later" => fenced("sh", &[run]),
         "commands=above" => String::new(),
         _ => return Err("only undo=later or commands=above may follow the name".into()),
     };

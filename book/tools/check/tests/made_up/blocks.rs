@@ -43,7 +43,7 @@ fn a_mutation_shows_its_lines_and_its_command_and_can_be_linked() {
                  git restore echo/src/lib.rs\n```\n";
     assert!(page.ends_with(block), "{page}");
     let page = with("<!-- mutation slow undo=later -->\n").accepted();
-    assert!(page.contains("\n# Keep the change for now. To undo it: git restore echo/"), "{page}");
+    assert!(page.ends_with("```sh\nmake run\n```\n"), "{page}");
     with("<!-- mutation slow undo=never -->\n").fails_with("only undo=later or commands=above");
     assert!(with("<!-- mutation slow commands=above -->\n").accepted().ends_with("+b\n```\n"));
     with("<!-- mutation fast -->\n").fails_with("no mutation `fast`. There are: slow");
