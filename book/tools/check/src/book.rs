@@ -103,6 +103,17 @@ impl Book {
         none_or(&problems)
     }
 
+    /// Checks the commands in the Markdown files that aren't among the [`pages`](Book::pages), such as a crate's README.
+    pub fn check_other_documents(&self) -> Result<(), String> {
+        let pages = self.pages();
+        let mut problems = vec![];
+        for path in self.repository.documents("").iter().filter(|path| !pages.contains(path)) {
+            let faults = check::shell::faults(&self.read(path)?);
+            problems.extend(faults.into_iter().map(|fault| at(path, fault)));
+        }
+        none_or(&problems)
+    }
+
     /// Checks that each redirect in `book.toml` leads from a removed address to an existing one.
     pub fn check_redirects(&self) -> Result<(), String> {
         none_or(&check::redirects::problems(&self.repository)?)

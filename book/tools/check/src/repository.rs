@@ -13,6 +13,9 @@ pub const PICTURES: &str = "book/src/pictures/";
 /// The folder of the traces, which are the recorded runs that the pages embed.
 pub const TRACES: &str = "book/src/traces/";
 
+/// Folders whose contents are generated or downloaded.
+const FOREIGN_FOLDERS: [&str; 5] = [".git", "maelstrom", "node_modules", "store", "target"];
+
 /// The repository that the book is about. Methods return errors as messages for the author.
 pub struct Repository {
     pub root: PathBuf,
@@ -59,6 +62,19 @@ impl Repository {
         let names = names.filter(|name| name.ends_with(ending) && !name.starts_with('.'));
         let mut paths: Vec<String> = names.map(|name| format!("{folder}{name}")).collect();
         paths.sort();
+        paths
+    }
+
+    /// The paths of our Markdown files in `folder` and below it, even in hidden folders such as `.github`.
+    pub fn documents(&self, folder: &str) -> Vec<String> {
+        let mut paths = self.files(folder, ".md");
+        for entry in fs::read_dir(self.root.join(folder)).into_iter().flatten().flatten() {
+            let name = entry.file_name().display().to_string();
+            let is_folder = entry.file_type().is_ok_and(|kind| kind.is_dir());
+            if is_folder && !FOREIGN_FOLDERS.contains(&name.as_str()) {
+                paths.extend(self.documents(&format!("{folder}{name}/")));
+            }
+        }
         paths
     }
 

@@ -6,6 +6,7 @@ mod notes;
 mod numbers;
 pub mod redirects;
 mod rendered;
+pub mod shell;
 
 use crate::page::{self, Fault};
 use crate::repository::{PAGES, Repository};
@@ -25,6 +26,7 @@ pub fn faults(page: &str, repository: &Repository) -> Result<Vec<Fault>, String>
         Err(fault) => return Ok(vec![fault]),
     };
     let mut faults = rendered::faults(page, &text, repository);
+    faults.extend(shell::faults(&text));
     faults.extend(notes::faults(&parts));
     faults.extend(captions::faults(&parts));
 

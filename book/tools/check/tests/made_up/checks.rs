@@ -97,3 +97,28 @@ fn a_large_number_is_shown_calculated_or_an_exception() {
     excepted("Of 1,200.").fails_with("1,300 needs no exception");
     with("").with("book/numbers.toml", "[gone]").fails_with("there is no page gone.md");
 }
+
+#[test]
+fn a_command_that_an_interactive_shell_misreads_is_rejected() {
+    for (command, problem) in [
+        ("make run  # it's quick", "zsh doesn't skip a pasted comment"),
+        ("# Run it.", "zsh doesn't skip a pasted comment"),
+        ("pip install tool[all]", "a shell expands a pasted `[`"),
+        ("curl localhost/?run", "a shell expands a pasted `?`"),
+        ("echo \"it's!done\"", "a shell expands a pasted `!`"),
+    ] {
+        with_page(&format!("```sh\nls\n{command}\n```\n"))
+            .fails_with(&format!("page.md:3: {problem}"));
+    }
+    with_page("Type `git show HEAD^!`.\n").fails_with("page.md:1: a shell expands");
+    with_page("```sh\necho '# [a]!' \"b? #\" \\! a#b $? $(ls)\n```\n").accepted();
+}
+
+#[test]
+fn commands_are_checked_in_every_document_of_ours() {
+    let check = |path| {
+        with_page("").with(path, "```bash\nls # all\n```\n").comparing().check_other_documents()
+    };
+    assert!(check("echo/docs/notes.md").unwrap_err().starts_with("echo/docs/notes.md:2: "));
+    check("target/notes.md").unwrap();
+}
