@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-use crate::block::SOURCE_LINKS;
+/// The start of the block of a `source` mark. It is the only line of a chapter that may link to a file outside the book.
+pub const SOURCE_LINKS: &str = "The whole source of ";
 
 /// A part of a page.
 pub enum Part {

@@ -110,15 +110,21 @@ fn the_files_that_the_map_and_the_index_name_exist() {
 
 #[test]
 fn imports_have_no_cycles() {
-    for src in map().map(|(src, _)| src).chain(["../common/src", "../book/tools/rules/src"]) {
-        let mut arrows = arrows(&modules(&folder(src), &[]));
-        assert!(arrows.len() > 10, "imports are found in {src}");
+    let mut sources: Vec<PathBuf> = map().map(|(src, _)| folder(src)).collect();
+    sources.push(folder("../common/src"));
+    let tools = fs::read_dir(folder("../book/tools")).unwrap();
+    sources.extend(tools.map(|tool| tool.unwrap().path().join("src")).filter(|src| src.is_dir()));
+
+    for src in sources {
+        let modules = modules(&src, &[]);
+        let mut arrows = arrows(&modules);
+        assert!(modules.len() < 10 || !arrows.is_empty(), "imports are found in {src:?}");
         // Repeatedly remove edges without a predecessor or a successor. Only cycles survive this.
         while !arrows.is_empty() {
             let (starts, ends): (BTreeSet<_>, BTreeSet<_>) = arrows.iter().cloned().unzip();
             let before = arrows.len();
             arrows.retain(|(from, to)| ends.contains(from) && starts.contains(to));
-            assert!(arrows.len() < before, "a circle in {src}: {arrows:?}");
+            assert!(arrows.len() < before, "a cycle in {src:?}: {arrows:?}");
         }
     }
 }

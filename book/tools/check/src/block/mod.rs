@@ -13,7 +13,6 @@ use crate::page::{Fault, Mark};
 use crate::repository::{PICTURES, Repository, TRACES};
 
 pub use replay::INCLUDE_TRACE;
-pub use source::SOURCE_LINKS;
 
 /// Whether the mark's content is produced by a test, rather than read from the repository's files.
 pub fn is_kept(mark: &Mark) -> bool {

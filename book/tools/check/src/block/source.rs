@@ -7,11 +7,8 @@ use std::path::Path;
 
 use workbench_make::workspace::StageCrate;
 
-use crate::page::Mark;
+use crate::page::{Mark, SOURCE_LINKS};
 use crate::repository::Repository;
-
-/// The start of the generated line. It is the only line of a chapter that may link to a file outside the book.
-pub const SOURCE_LINKS: &str = "The whole source of ";
 
 /// A line that links to the stage's files: `lib.rs`, its modules, `main.rs`, and the stage's workload if it has one.
 pub fn source(mark: &Mark, repository: &Repository) -> Result<String, String> {

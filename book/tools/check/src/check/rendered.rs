@@ -8,8 +8,8 @@ use std::sync::LazyLock;
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use regex::Regex;
 
-use crate::block::{INCLUDE_TRACE, SOURCE_LINKS};
-use crate::page::Fault;
+use crate::block::INCLUDE_TRACE;
+use crate::page::{Fault, SOURCE_LINKS};
 use crate::repository::{PAGES, Repository};
 
 /// The problems in `text`, which is the content of the file `page`.
