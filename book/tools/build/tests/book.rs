@@ -144,7 +144,7 @@ fn a_clone_without_symlinks_is_told_how_to_restore_them() {
         .with("book/book.toml", "output.html.additional-js = ['theme/player/clock.js']")
         .with("book/theme/player", "../../workbench/player");
     let error = build(&repository.book(), None).unwrap_err().to_string();
-    let link = repository.book().join("theme/player");
-    let commands = format!("git config core.symlinks true\n  git restore {}", link.display());
-    assert!(error.ends_with(&commands), "{error}");
+    let commands =
+        "git config core.symlinks true\n  git diff --name-only --diff-filter=T | xargs git ";
+    assert!(error.contains(commands), "{error}");
 }
