@@ -109,7 +109,8 @@ fn a_server_with_the_rules_so_far_reaches_its_checkpoint_but_not_the_next() {
         let start = match *challenge {
             "heartbeat" => gives_up_on_peers(challenge),
             "heartbeat-gossip" => named("heartbeat"),
-            "kafka-5b" | "kafka-5c" => named("kafka-5a"),
+            "kafka-5b" => super::logs::uses_seq_kv(),
+            "kafka-5c" => named("kafka-5a"),
             "txn-6b" | "txn-6c" => retries_every_few_seconds(),
             "causal-broadcast" => named("broadcast-3c"),
             "paxos" => named("quorum"),
@@ -156,6 +157,22 @@ fn other_correct_designs_pass_the_first_seed_of_every_checkpoint() {
 #[ignore = "slow: for whoever changes a checkpoint"]
 fn other_correct_designs_reach_every_checkpoint() {
     assert_other_designs_pass(SEEDS);
+}
+
+/// A chapter that says that a wrong design passes is mistaken if a checkpoint catches it.
+#[test]
+fn unseen_bugs_reach_every_checkpoint() {
+    let mut caught = vec![];
+    for servers in [solutions, races::servers, electives::servers, commit::servers] {
+        for design in servers(&[Is::Unseen]) {
+            for checkpoint in checkpoints(design.challenge) {
+                if let Err(why) = run(&design.program, &checkpoint, SEEDS) {
+                    caught.push(format!("{}: {}: {why}", design.name(), checkpoint.name));
+                }
+            }
+        }
+    }
+    assert!(caught.is_empty(), "{caught:#?}");
 }
 
 /// A scenario inherits no flags. Without these, a node could call a service, or deny that a written key exists.
