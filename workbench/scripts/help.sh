@@ -23,11 +23,11 @@ make watch MODULE=broadcast-3c        sweep and show a run after every save
 make lab MODULE=broadcast-3b          inject faults by hand (no MODULE: puzzles)
 make report                           open the report of the latest run
 make diff MODULE=broadcast-3c         show what a stage adds to the previous one
-make compare MODULE=broadcast-3c      compare those two stages over 200 runs
 make new MODULE=mine FROM=echo        create your own stage as a copy of echo
 make new MODULE=mine CHALLENGE=echo   create it from scratch, for that challenge
 make remove MODULE=mine               remove your stage
 make test                             run the quick tests, and check your stages
+make progress                         show how far your stages are in the course
 make book                             build the book
 make help                             list all other commands and variables
 
@@ -74,10 +74,10 @@ More commands:
 make lab PUZZLE=figure-8              open one of the puzzles
 make test MODULE=mine                 check that one stage meets its challenge
                                       (CHALLENGE=, SEED=, SEEDS=, FLAGS=)
-make progress                         show how far your stages are in the course
-                                      (SEEDS=100; 1000 with churn)
+make progress SEEDS=10                sweep fewer seeds (100; 1000 with churn)
 make new MODULE=mine FROM=batches     start from the solution to an exercise
 make diff MODULE=… FROM=…             diff any two stages or solutions
+make compare MODULE=broadcast-3c      compare a stage with the previous one
 make compare MODULE=… FROM=…          compare any two stages (SEEDS=200)
 make prune                            delete old runs from store/ (KEEP=20)
 make build                            build the stages and the workbench

@@ -9,14 +9,14 @@ fn make_alone_fits_a_terminal_and_lists_the_stages_in_order() {
     let folder = Folder::with_makefile();
     folder.stage("a-readers-own", "$(echo)");
     let text = format!("\n{}", folder.shell("make").succeeds());
-    let targets = "run simulate sweep shrink watch report diff compare new remove test book help";
+    let targets = "run simulate sweep shrink watch report diff new remove test progress book help";
     for target in targets.split(' ') {
         assert_contains(&text, &format!("\nmake {target} "));
     }
     assert!(text.lines().count() < 24, "it scrolls away: {text}");
     let all = format!("\n{}", folder.shell("make help").succeeds());
-    for target in
-        "prune build book-serve test-browser lint bench fuzz soak maelstrom clean".split(' ')
+    for target in "compare prune build book-serve test-browser lint bench fuzz soak maelstrom clean"
+        .split(' ')
     {
         assert_contains(&all, &format!("\nmake {target} "));
     }
