@@ -25,7 +25,7 @@ pub(super) fn describe(program: &Path) -> Option<String> {
     let source = sources(&rule).into_iter().find(|source| modified(source) > Some(built))?;
     let (source, program) = (quoted(source.display()), quoted(program.display()));
     Some(format!(
-        "{source} has changed since {program} was built, so this tests the old code. Run `cargo build` first."
+        "{source} has changed since {program} was built, so this tests the old code. Rebuild it first."
     ))
 }
 
