@@ -3,6 +3,8 @@
 //! A challenge's checkpoints are the files in `workbench/checkpoints/CHALLENGE`, in the order of their names. Outside a
 //! clone of the repository, the workbench uses its built-in copies.
 
+mod built_in;
+
 use std::path::{Path, PathBuf};
 use std::{env, fs, process};
 
@@ -10,14 +12,12 @@ use common::Mutex;
 use world::encoding::BYTE_ORDER_MARK;
 use world::error::Error;
 
+use self::built_in::BUILT_IN;
 use crate::challenge::challenges_file;
 
 /// A checkpoint is reached if the seeds from 1 to this number are valid. One seed isn't enough, because a scenario
 /// can't choose which node wins an election.
 pub const SEEDS: u64 = 10;
-
-/// The challenge, the file name and the text of each built-in checkpoint.
-const BUILT_IN: &[(&str, &str, &str)] = include!(concat!(env!("OUT_DIR"), "/checkpoints.rs"));
 
 /// One step towards a challenge.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,0 +1,90 @@
+//! Copies of the checkpoints, for use outside a clone of the repository.
+//!
+//! A build script could list the files, but cargo would then recompile the workbench whenever an editor creates a
+//! temporary file in one of their folders.
+
+macro_rules! checkpoint {
+    ($challenge:literal, $file:literal) => {
+        ($challenge, $file, include_str!(concat!("../../checkpoints/", $challenge, "/", $file)))
+    };
+}
+
+/// The challenge, the file name and the text of each checkpoint.
+pub const BUILT_IN: &[(&str, &str, &str)] = &[
+    checkpoint!("backup-async", "1-one-primary.toml"),
+    checkpoint!("backup-async", "2-a-failover.toml"),
+    checkpoint!("backup-async", "3-a-backup-with-the-data.toml"),
+    checkpoint!("backup-views", "1-a-restart.toml"),
+    checkpoint!("backup-views", "2-an-isolated-primary.toml"),
+    checkpoint!("backup-views", "3-an-outdated-backup.toml"),
+    checkpoint!("causal-broadcast", "1-a-long-wait.toml"),
+    checkpoint!("heartbeat", "1-a-long-pause.toml"),
+    checkpoint!("heartbeat", "2-repeated-outages.toml"),
+    checkpoint!("heartbeat-gossip", "1-cut-links.toml"),
+    checkpoint!("heartbeat-gossip", "2-a-crash.toml"),
+    checkpoint!("heartbeat-gossip", "3-a-restart.toml"),
+    checkpoint!("heartbeat-gossip", "4-a-long-split.toml"),
+    checkpoint!("heartbeat-gossip", "5-repeated-outages.toml"),
+    checkpoint!("kafka-5b", "1-a-later-commit.toml"),
+    checkpoint!("kafka-5c", "1-a-later-commit.toml"),
+    checkpoint!("paxos", "1-one-proposer.toml"),
+    checkpoint!("paxos", "2-competing-proposers.toml"),
+    checkpoint!("paxos", "3-a-restart.toml"),
+    checkpoint!("quorum", "1-one-copy.toml"),
+    checkpoint!("quorum", "2-overlapping-majorities.toml"),
+    checkpoint!("quorum", "3-a-partial-write.toml"),
+    checkpoint!("raft-election", "1-one-election.toml"),
+    checkpoint!("raft-election", "2-a-lost-leader.toml"),
+    checkpoint!("raft-election", "3-a-restarted-voter.toml"),
+    checkpoint!("raft-election", "4-a-stable-leader.toml"),
+    checkpoint!("raft-leadership", "1-a-leader-that-cannot-receive.toml"),
+    checkpoint!("raft-leadership", "2-a-disruptive-follower.toml"),
+    checkpoint!("raft-leadership", "3-a-returning-follower.toml"),
+    checkpoint!("raft-log", "1-matching-logs.toml"),
+    checkpoint!("raft-log", "2-a-lagging-follower.toml"),
+    checkpoint!("raft-log", "3-conflicting-entries.toml"),
+    checkpoint!("raft-membership", "1-only-members-count.toml"),
+    checkpoint!("raft-membership", "2-new-members.toml"),
+    checkpoint!("raft-membership", "3-two-majorities.toml"),
+    checkpoint!("raft-reads", "1-reads-without-writes.toml"),
+    checkpoint!("raft-reads", "2-a-new-leader.toml"),
+    checkpoint!("raft-reads", "3-a-deposed-leader.toml"),
+    checkpoint!("raft-replication", "1-one-leader.toml"),
+    checkpoint!("raft-replication", "2-a-leader-without-a-majority.toml"),
+    checkpoint!("raft-replication", "3-an-outdated-candidate.toml"),
+    checkpoint!("raft-snapshots", "1-a-small-disk.toml"),
+    checkpoint!("raft-snapshots", "2-a-restart.toml"),
+    checkpoint!("raft-snapshots", "3-a-lagging-follower.toml"),
+    checkpoint!("shard-routing", "1-one-owner.toml"),
+    checkpoint!("shard-routing", "2-redirects.toml"),
+    checkpoint!("shard-routing", "3-a-move.toml"),
+    checkpoint!("two-phase-commit", "1-one-transaction-at-a-time.toml"),
+    checkpoint!("two-phase-commit", "2-concurrent-transactions.toml"),
+    checkpoint!("two-phase-commit", "3-a-crashed-coordinator.toml"),
+    checkpoint!("txn-6b", "1-a-deadline-after-each-heal.toml"),
+    checkpoint!("txn-6c", "1-a-deadline-after-each-heal.toml"),
+];
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use workbench_make::Workspace;
+    use workbench_make::course::Course;
+
+    use super::BUILT_IN;
+    use crate::checkpoint::Checkpoint;
+
+    #[test]
+    fn the_list_has_every_checkpoint_of_the_course_in_order() {
+        let root = Path::new(env!("CARGO_WORKSPACE_DIR"));
+        let workspace = Workspace::read(root).unwrap();
+        for step in Course::read(&workspace).unwrap().steps() {
+            let on_disk = Checkpoint::of_challenge(root, &step.challenge).unwrap();
+            let on_disk: Vec<_> = on_disk.iter().map(|one| one.path.file_name().unwrap()).collect();
+            let listed = BUILT_IN.iter().filter(|(challenge, ..)| *challenge == step.challenge);
+            let listed: Vec<&str> = listed.map(|(_, file, _)| *file).collect();
+            assert_eq!(on_disk, listed, "update BUILT_IN for {}", step.challenge);
+        }
+    }
+}
