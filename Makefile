@@ -23,8 +23,8 @@ build: no_variables
 	$(CARGO) build
 
 test:
-	@$(reject_stray_word)$(check_variables)
-	@$(run_tests) quick $(call quote,$(tested_stage)) $(make_call) $(if $(tested_stage),$(FLAGS))
+	@$(warn_of_stray_word)$(check_variables)
+	@$(run_tests) quick $(call quote,$(tested_stage)) $(make_call) $(if $(filter FLAGS,$(typed_names)),$(FLAGS))
 
 test-changed test-all test-rest: no_variables
 	@$(run_tests) $(@:test-%=%)
@@ -130,7 +130,11 @@ make_call = $(foreach name,MAKECMDGOALS typed_names PWD,$(call quote,$(value $(n
 check_variables = $(forward)
 
 # In `FAULTS=partition kill`, make reads `kill` as a second goal. It would complain only after a run without kills.
-known_goals = $(shell sed -n '/^\.PHONY:/,/^$$/p' Makefile)
+# The known goals include those of a makefile that includes this one.
+known_goals = $(shell sed -n 's/^\([[:alnum:]_][^:=]*\):.*/\1/p' Makefile $(wildcard $(MAKEFILE_LIST)))
 stray_word = $(firstword $(filter-out $(known_goals),$(MAKECMDGOALS)))
-reject_stray_word = $(if $(stray_word),$(error `$(stray_word)` is neither a goal nor part of a variable. \
-	Write values as in MODULE=echo FAULTS=partition,kill FLAGS="--rate 10"))
+stray_word_message = `$(stray_word)` is neither a goal nor part of a variable. \
+	Write values as in MODULE=echo FAULTS=partition,kill FLAGS="--rate 10"
+reject_stray_word = $(if $(stray_word),$(error $(stray_word_message)))
+# Releases have accepted any goal that make can build beside `test`, even the name of a folder.
+warn_of_stray_word = $(if $(stray_word),$(warning $(stray_word_message)))

@@ -69,9 +69,12 @@ test_stage() {
 assess() {
     code=0
     make_program --assess "$@" || code=$?
+    case " $* " in *" --help "* | *" -h "*) [ "$code" != 0 ] || code=help ;; esac
     case $code in
+    help) result=skipped && summarise "the challenge of $folder: FLAGS= asked for help" ;;
     0) result=passed && summarise "the challenge of $folder" ;;
     3) result=partial && summarise "the challenge of $folder: it passes, but not all checks ran as written" ;;
+    254 | 255) status=$code result=ERROR && summarise "the challenge of $folder was not tested: see the error above" ;;
     *) fail "$code" "the challenge of $folder" ;;
     esac
 }

@@ -14,6 +14,7 @@ mod moved_stages;
 mod own_stages;
 mod pgo;
 mod recipes;
+mod released_calls;
 mod shared_builds;
 mod solutions;
 mod test_runner;

@@ -37,6 +37,7 @@ fn workspace() -> Folder {
     let cargo = format!(
         "#!/bin/sh\n[ \"$1\" != tree ] || exec '{}' \"$@\"\n\
          [ \"$1\" != rustc ] || {{ echo '\"executable\":\"target/debug/x\"'; exit ${{BUILD:-0}}; }}\n\
+         [ \"$1\" != build ] || {{ echo '\"executable\":\"target/debug/x\"'; exit ${{NODE:-0}}; }}\n\
          echo \"$*;\" >>\"$0.args\"\ncase $* in *unoptimised*) exit ${{FAIL:-0}};; esac\n",
         env!("CARGO")
     );
@@ -117,6 +118,41 @@ fn a_teacher_can_choose_the_challenge_the_seeds_and_flags_of_one_stage() {
     assert_contains(&folder.shell("make test SEED=7").fails(), "name it with MODULE=");
     folder.shell("SEED=7 FLAGS=--strict make test").succeeds();
     assert!(folder.called(SIMULATION).unwrap().ends_with("MODULE=mine DRAW=yes"));
+}
+
+#[test]
+fn values_that_are_meant_for_other_goals_get_a_note() {
+    let folder = workspace();
+    folder.stage("lock", "-w lock");
+    folder.write("lock/workload.rs", "const NAME: &str = \"lock\";");
+    folder.simulation("lock");
+    for (command, note) in [
+        ("SEEDS=1 FLAGS=\"it's\" make test MODULE=mine", "ignores FLAGS in the environment"),
+        ("make sweep test MODULE=mine FLAGS='--jobs 1'", "FLAGS= applies to `make sweep` here"),
+        ("make test progress SEEDS=5", "SEEDS= applies to `make progress` here"),
+        ("make test run MODULE=mine CHALLENGE=lock", "can't use this CHALLENGE="),
+    ] {
+        assert_contains(&folder.shell(command).succeeds(), note);
+        let unchanged = "assess mine mine -- --reproduce-with make simulate MODULE=mine DRAW=yes";
+        assert_eq!(folder.called(SIMULATION).unwrap(), unchanged, "{command}");
+    }
+}
+
+#[test]
+fn another_makefile_can_build_on_our_goals() {
+    let folder = workspace();
+    folder.write("ci.mk", "include Makefile\nci: test sweep\n");
+    assert!(!folder.shell("MODULE=mine make -f ci.mk ci").succeeds().contains("neither a goal"));
+    assert_contains(&folder.shell("make test mine").succeeds(), "`mine` is neither a goal");
+}
+
+#[test]
+fn neither_a_usage_error_nor_the_help_is_a_verdict() {
+    let folder = workspace();
+    assert_contains(&folder.shell("make test MODULE=mine FLAGS=--help").succeeds(), "  skipped ");
+    folder.program(SIMULATION, "#!/bin/sh\nexit 254\n");
+    let text = folder.shell("make test MODULE=mine FLAGS=--typo").fails();
+    assert_contains(&text, "  ERROR    the challenge of mine was not tested");
 }
 
 #[test]
