@@ -74,6 +74,7 @@ fn make_test_fails_exactly_if_the_assessment_or_a_test_of_the_reader_does() {
         &folder.shell("BUILD=101 make test MODULE=mine").fails(),
         "mine does not compile",
     );
+    assert_contains(&folder.shell("NODE=101 make test").fails(), "mine does not compile");
 
     folder.program(SIMULATION, "#!/bin/sh\nexit 1\n");
     for command in ["make test", "make test MODULE=mine"] {
