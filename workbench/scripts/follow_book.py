@@ -3,7 +3,7 @@
 
 For each step, it types the chapter's `make new` and `make watch`, and pastes our solution. Then `make watch`,
 `make test` and `make progress` must all say that the stage meets its challenge. If a step keeps the previous stage,
-they must also agree on the old code. It creates the chapter's other servers too, such as those that are wrong on
+they must also agree on the old code. Then it solves the exercises so far, and creates the servers that are wrong on
 purpose. Finally, `make test` must pass. The stages are removed again, unless a check fails.
 """
 
@@ -58,6 +58,16 @@ def read_course() -> list[Step]:
         stage = keys.get("stage", f"my-{challenge}")
         steps.append(Step(challenge, stage, page.read_text()))
     return steps
+
+
+def pages_until(last: Step) -> str:
+    """The text of the book up to a step's chapter. After the final step, it is the whole book."""
+    contents = Path("book/src/SUMMARY.md").read_text()
+    names = re.findall(r"\(([\w-]+\.md)\)", contents)
+    pages = [Path("book/src", name).read_text() for name in names]
+    if last != read_course()[-1]:
+        pages = pages[: pages.index(last.chapter) + 1]
+    return "\n".join(pages)
 
 
 class Terminal:
@@ -159,8 +169,8 @@ class Reader:
         for previous, step in zip([None, *steps], steps):
             print(f"\n{step.challenge}", flush=True)
             self.solve(step, previous)
-            self.create_other_servers(step)
         self.stop_watching()
+        self.solve_exercises(pages_until(steps[-1]))
 
         progress = self.compare_with_progress()
         if "Failed:" in progress.text():
@@ -230,10 +240,15 @@ class Reader:
         self.unconfirmed.clear()
         return progress
 
-    def create_other_servers(self, step: Step) -> None:
-        for command in step.commands("new"):
-            if re.fullmatch(r"make new MODULE=(\S+) FROM=\1", command):
+    def solve_exercises(self, pages: str) -> None:
+        """Types each `make new` whose stage is named after a solution, and pastes that solution."""
+        pattern = r"^(make new MODULE=(\S+) .*)"
+        for command, stage in re.findall(pattern, pages, re.MULTILINE):
+            file = stage.removeprefix("my-").replace("-", "_") + ".rs"
+            solution = next(Path("book/solutions").rglob(file), None)
+            if solution and all(step.stage != stage for step in read_course()):
                 self.create(command)
+                shutil.copyfile(solution, Path(stage, "src/lib.rs"))
 
     def create(self, command: str) -> None:
         name = re.findall(r"MODULE=(\S+)", command)[0]

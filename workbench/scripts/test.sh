@@ -63,7 +63,7 @@ test_stage() {
     # Whoever sets a variable such as CHALLENGE= or SEED= wants a verdict, whatever the stage is called.
     if contains "$failing_stages" "$folder" && contains "MODULE STAGE" "${3:-MODULE}"; then
         result=skipped
-        summarise "the challenge of $folder: the book makes this server fail"
+        summarise "the challenge of $folder: in the book, it isn't meant to pass"
     else
         assess "$@"
     fi

@@ -112,13 +112,20 @@ impl<'a> Course<'a> {
 
     /// Whether a stage is for an exercise or an experiment. The book names those after their solutions.
     pub fn is_exercise(&self, stage: &str) -> bool {
-        let is_for_a_step = self.steps.iter().any(|step| step.stage == stage);
-        !is_for_a_step && self.is_solution(stage.strip_prefix("my-").unwrap_or(stage))
+        self.exercise_of(stage).is_some()
     }
 
-    /// Whether a stage is named after a solution that the book uses to show a failure.
+    /// Whether a stage is named after a solution that can't meet its challenge.
     pub fn fails_on_purpose(&self, stage: &str) -> bool {
-        self.solutions.iter().any(|solution| solution.name == stage && solution.is_wrong)
+        self.exercise_of(stage).is_some_and(|solution| solution.fails)
+    }
+
+    fn exercise_of(&self, stage: &str) -> Option<&Solution> {
+        if self.steps.iter().any(|step| step.stage == stage) {
+            return None;
+        }
+        let name = stage.strip_prefix("my-").unwrap_or(stage);
+        self.solutions.iter().find(|solution| solution.name == name)
     }
 
     /// Whether `challenge` is a later step than the stage's own, and its chapter keeps using this stage.

@@ -26,6 +26,8 @@ pub struct Solution {
     pub previous: String,
     /// Whether it is wrong on purpose.
     pub is_wrong: bool,
+    /// Whether it can't meet its challenge, because it is wrong or because its exercise asks for something else.
+    pub(crate) fails: bool,
 }
 
 /// Reads `book/solutions/index.toml`. A workspace without that file has no solutions.
@@ -53,7 +55,9 @@ pub(super) fn read_all(root: &Path) -> Result<Vec<Solution>, MakeError> {
 fn read(name: &str, entry: &DeValue) -> Option<Solution> {
     let string = |key: &str| entry.get(key)?.get_ref().as_str();
     let challenge = string("challenge")?;
-    let is_wrong = entry.get("wrong").and_then(|value| value.get_ref().as_bool()) == Some(true);
+    let is_set =
+        |key: &str| entry.get(key).and_then(|value| value.get_ref().as_bool()) == Some(true);
+    let is_wrong = is_set("wrong");
     let folder = Path::new(FOLDER).join(if is_wrong { "wrong" } else { "" });
     Some(Solution {
         name: name.to_owned(),
@@ -62,5 +66,6 @@ fn read(name: &str, entry: &DeValue) -> Option<Solution> {
         flags: string("flags").unwrap_or_default().to_owned(),
         previous: string("previous").unwrap_or(challenge).to_owned(),
         is_wrong,
+        fails: is_wrong || is_set("fails"),
     })
 }

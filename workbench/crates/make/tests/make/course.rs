@@ -159,6 +159,17 @@ fn an_exercise_or_a_challenge_of_its_own_completes_no_step() {
 }
 
 #[test]
+fn an_exercise_whose_solution_cannot_meet_the_challenge_may_fail() {
+    let folder = tutorial();
+    let workspace = folder.workspace();
+    let course = Course::read(&workspace).unwrap();
+    for stage in ["slow-echo", "my-bounded", "lossy-counter"] {
+        assert!(course.fails_on_purpose(stage), "{stage}");
+    }
+    assert!(!course.fails_on_purpose("random-ids"));
+}
+
+#[test]
 fn only_a_later_step_of_the_same_stage_changes_its_challenge() {
     let folder = tutorial();
     create(&folder.workspace(), "make new MODULE=mine FROM=broadcast-3b");
