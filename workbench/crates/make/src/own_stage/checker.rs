@@ -1,7 +1,8 @@
 //! Notices that a stage's copy of a custom workload differs from the original.
 //!
 //! `make new` copies `workload.rs` from the stage that defines the challenge. If a teacher or an upgrade later changes
-//! the original, the copy still has the old clients and checker.
+//! the original, the copy still has the old clients and checker. Only the challenges in `challenges.mk` have such an
+//! original: if a reader copies a stage of their own, either file may be the newer one.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -18,6 +19,8 @@ use crate::workspace::{FlagsFor, WORKLOAD_FILE, Workspace, workload_in};
 pub struct OutdatedChecker {
     copy: PathBuf,
     original: PathBuf,
+    /// An unused path for the copy, which may contain the reader's own changes.
+    backup: PathBuf,
     is_from_course: bool,
 }
 
@@ -40,9 +43,9 @@ pub fn outdated_checker(
     let workload = workload_in(&flags);
 
     let own = workspace.stage_crate(stage);
-    let lineage = workspace.lineage(challenge).into_iter().map(|name| workspace.stage_crate(name));
-    let author = lineage.rev().find(|other| other.may_define(root, workload))?;
-    if !own.may_define(root, workload) {
+    let listed = workspace.lineage(challenge).pop().filter(|name| workspace.is_listed(name))?;
+    let author = workspace.stage_crate(listed);
+    if !author.may_define(root, workload) || !own.may_define(root, workload) {
         return None;
     }
 
@@ -54,10 +57,10 @@ pub fn outdated_checker(
     if words(&actual).eq(words(&expected)) {
         return None;
     }
-    let course = Course::read(workspace).ok()?;
-    let is_from_course =
-        workspace.lineage(challenge).last().and_then(|name| course.step(name)).is_some();
-    Some(OutdatedChecker { copy, original, is_from_course })
+    let is_from_course = Course::read(workspace).ok()?.step(listed).is_some();
+    let mut backups = (1..).map(|number| copy.with_extension(format!("rs.{number}.bak")));
+    let backup = backups.find(|path| !root.join(path).exists())?;
+    Some(OutdatedChecker { copy, original, backup, is_from_course })
 }
 
 fn words(code: &str) -> impl Iterator<Item = &str> {
@@ -66,9 +69,12 @@ fn words(code: &str) -> impl Iterator<Item = &str> {
 
 impl fmt::Display for OutdatedChecker {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let copy = self.copy.display().to_string();
-        let original = self.original.display().to_string();
+        let [copy, original, backup] = [&self.copy, &self.original, &self.backup]
+            .map(|path| shell::word(&path.display().to_string()));
         writeln!(f, "{copy} differs from {original}, the challenge's checker.")?;
-        write!(f, "To update it: cp {} {}", shell::word(&original), shell::word(&copy))
+        write!(
+            f,
+            "To update it, and keep a backup: mv -i {copy} {backup} && cp -i {original} {copy}"
+        )
     }
 }

@@ -206,11 +206,19 @@ fn a_copy_of_a_checker_is_outdated_once_its_original_changes() {
 
     folder.write("teacher/workload.rs", &format!("{checker}const STRICTER: bool = true;\n"));
     assert!(outdated("teacher").is_none());
+    assert!(outdated("student").is_none(), "both stages are the reader's own");
+
+    folder.write("teacher/Cargo.toml", &manifest.replace("flags = ", "# "));
+    folder.line("teacher = -w lock --rate 5");
     assert!(!outdated("student").unwrap().is_from_course());
-    assert_contains(
-        &outdated("student").unwrap().to_string(),
-        "cp teacher/workload.rs student/workload.rs",
-    );
+    for number in 1..=2 {
+        let own_work = format!("{checker}// Attempt {number}.\n");
+        folder.write("student/workload.rs", &own_work);
+        let advice = outdated("student").unwrap().to_string();
+        folder.shell(advice.split_once("backup: ").unwrap().1).succeeds();
+        assert!(outdated("student").is_none());
+        assert_eq!(folder.read(&format!("student/workload.rs.{number}.bak")), own_work);
+    }
 }
 
 #[test]

@@ -117,7 +117,7 @@ fn copying_modified_tutorial_code_warns_and_says_how_to_restore_it() {
             &text,
             &format!("warning: mine/ includes your uncommitted changes to {file}."),
         );
-        folder.shell(text.lines().find(|line| line.contains("git restore")).unwrap()).succeeds();
+        folder.shell(text.lines().find(|line| line.contains("git stash")).unwrap()).succeeds();
         folder.does("make remove MODULE=mine");
         assert!(!folder.does(&new).contains("warning"), "{source}");
         folder.does("make remove MODULE=mine");
