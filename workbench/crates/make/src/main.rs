@@ -155,6 +155,7 @@ fn assess(workspace: &Workspace, stage: &str, call: &Call) -> Result<LastStep, M
 /// Lets cargo build the code that is now in each stage's folder. Returns the workspace as it is afterwards.
 fn prepare_stages(workspace: &Workspace) -> Result<Workspace, MakeError> {
     own_stage::rename_copies(workspace).iter().for_each(|note| print_stderr(note));
+    own_stage::detach_copies(workspace).iter().for_each(|note| print_stderr(note));
     own_stage::touch_replaced_files(workspace);
     Workspace::read(workspace.root())
 }

@@ -83,6 +83,14 @@ impl Manifest {
         }
     }
 
+    /// Like `set_challenge`, for flags that needn't start with a challenge.
+    pub fn set_flags(&mut self, flags: &str) {
+        match flags.strip_prefix("$(").and_then(|rest| rest.split_once(')')) {
+            Some((challenge, more)) => self.set_challenge(challenge, more.trim_start()),
+            None => self.set_metadata("flags", flags, "# Its challenge."),
+        }
+    }
+
     pub fn has_challenge(&self) -> bool {
         self.contains(&format!("{STAGE_TABLE}.flags"))
     }

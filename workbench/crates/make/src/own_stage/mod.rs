@@ -2,6 +2,7 @@
 
 mod checker;
 mod copies;
+mod detach;
 mod manifest;
 mod modified;
 mod move_on;
@@ -16,6 +17,8 @@ mod source;
 #[doc(hidden)]
 pub use checker::{OutdatedChecker, outdated_checker};
 pub use copies::rename_copies;
+#[doc(hidden)]
+pub use detach::detach_copies;
 #[doc(hidden)]
 pub use move_on::move_on;
 pub use name::crate_name;

@@ -1,5 +1,6 @@
 //! Gives a user's stage its next challenge, so that every command tests that one.
 
+use super::detach::detach;
 use super::manifest::Manifest;
 use super::rule_tests::{RULE_TESTS, add_rule_tests, has_rule_tests};
 use super::source::write;
@@ -41,6 +42,13 @@ pub fn move_on(
         format!("Edited {}: every command now tests {challenge}.", own.manifest().display());
     if !had_rule_tests && has_rule_tests(root, &own) {
         note += &format!("\nAdded its rule tests: {}", own.folder.join(RULE_TESTS).display());
+    }
+
+    // `workspace` was read before the edit, so these stages keep the earlier challenge.
+    for other in workspace.own_stages() {
+        if let Some(edit) = detach(workspace, other, stage)? {
+            note += &format!("\n{edit}");
+        }
     }
     Ok(Some(note))
 }

@@ -4,6 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use super::detach::detach;
 use super::manifest::Manifest;
 use super::modified;
 use super::name::{crate_name, rejection};
@@ -192,6 +193,10 @@ impl NewStage<'_> {
         write(&target.join("Cargo.toml"), &self.manifest(root, &original, solution)?)?;
         if has_rule_tests(root, &original) {
             copy(&original, Path::new(RULE_TESTS))?;
+        }
+        // A stage that spells out its flags defines a challenge, which other stages can solve. All others only face one.
+        if self.from == Some(self.challenge) || workspace.lineage(self.challenge).len() > 1 {
+            detach(&Workspace::read(root)?, name, self.challenge)?;
         }
         add_rule_tests(root, name, self.challenge)
     }

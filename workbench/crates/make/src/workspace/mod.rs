@@ -3,6 +3,7 @@
 
 mod challenge;
 mod definition;
+mod detached;
 mod lines;
 mod manifest;
 mod solution;

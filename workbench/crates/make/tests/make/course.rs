@@ -3,7 +3,7 @@
 use std::fs;
 
 use workbench_make::course::{Course, StepStatus};
-use workbench_make::own_stage::{NewStage, move_on, outdated_checker};
+use workbench_make::own_stage::{NewStage, detach_copies, move_on, outdated_checker};
 use workbench_make::{Goal, Invocation, Variable, Workspace};
 
 use crate::folder::{Folder, assert_contains, repository};
@@ -138,6 +138,40 @@ fn enter_keeps_the_credit_for_a_step_that_the_next_does_not_continue() {
 
     create(&folder.workspace(), "make new MODULE=copy FROM=mine");
     assert!(!folder.read("copy/Cargo.toml").contains("passed"));
+}
+
+fn replace_flags(folder: &Folder, stage: &str, old: &str, new: &str) {
+    let path = format!("{stage}/Cargo.toml");
+    assert_contains(&folder.read(&path), old);
+    folder.write(&path, &folder.read(&path).replace(old, new));
+}
+
+#[test]
+fn a_new_copy_gets_the_flags_of_its_original_instead_of_a_reference() {
+    for flags in ["$(echo)", "$(echo) --rate 5", "-w echo --rate 5"] {
+        let folder = tutorial();
+        folder.does("make new MODULE=mine FROM=echo");
+        replace_flags(&folder, "mine", "$(echo)", flags);
+        folder.does("make new MODULE=kept FROM=mine");
+        assert_contains(&folder.read("kept/Cargo.toml"), &format!("flags = \"{flags}\""));
+    }
+}
+
+#[test]
+fn stages_that_already_refer_to_another_stay_behind_when_it_moves_on() {
+    let folder = tutorial();
+    folder.does("make new MODULE=mine FROM=broadcast-3b");
+    for (stage, from) in [("copy", "mine"), ("other", "broadcast-3b")] {
+        folder.does(&format!("make new MODULE={stage} FROM={from}"));
+        replace_flags(&folder, stage, "$(broadcast-3b)", "$(mine) --strict");
+    }
+    let detached = "flags = \"$(broadcast-3b) --strict\"";
+    assert_eq!(detach_copies(&folder.workspace()).len(), 1);
+    assert_contains(&folder.read("copy/Cargo.toml"), detached);
+
+    let note = move_on(&folder.workspace(), "mine", "broadcast-3c", None).unwrap().unwrap();
+    assert_contains(&note, "Edited other/Cargo.toml");
+    assert_contains(&folder.read("other/Cargo.toml"), detached);
 }
 
 #[test]

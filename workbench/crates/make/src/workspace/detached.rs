@@ -1,0 +1,48 @@
+//! Writes a stage's challenge without its references to the user's other stages.
+
+use super::definition::Definition;
+use super::lines::TARGETS;
+use super::{FlagsFor, Workspace};
+use crate::shell;
+
+impl Workspace {
+    /// The stage that `make new` copied to create `stage`.
+    pub(crate) fn copied_from(&self, stage: &str) -> Option<&str> {
+        self.find(stage)?.previous.as_deref()
+    }
+
+    /// If the manifest of `stage` refers to the user's stage `original`, returns equivalent flags that don't. For
+    /// example, `$(mine) --strict` becomes `$(echo) --rate 5 --strict`.
+    pub(crate) fn flags_detached_from(&self, stage: &str, original: &str) -> Option<String> {
+        let definition = self.find(stage).filter(|stage| stage.line.is_none())?;
+        let refers_to_it = definition.references.iter().any(|name| name == original);
+        if !refers_to_it || !self.own_stages().contains(&original) {
+            return None;
+        }
+        // This rejects a cycle, and any other mistake.
+        self.flags(stage, FlagsFor::Workbench { draws: false }).ok()?;
+
+        let mut detached = Definition::default();
+        self.inline(definition, &mut detached)?;
+        let references = detached.references.iter().map(|name| format!("$({name})"));
+        let flags = detached.flags.iter().map(|word| shell::word(word));
+        Some(references.chain(flags).collect::<Vec<_>>().join(" "))
+    }
+
+    /// Appends `definition` to `detached`, with the definitions of the user's stages in place of their names.
+    fn inline(&self, definition: &Definition, detached: &mut Definition) -> Option<()> {
+        for name in &definition.references {
+            // References are expanded before all flags, so one that follows a flag must be inlined too.
+            if detached.flags.is_empty() && !self.own_stages().contains(&name.as_str()) {
+                detached.references.push(name.clone());
+                continue;
+            }
+            self.inline(self.find(name)?, detached)?;
+            if let Some(targets) = self.find(&format!("{name}{TARGETS}")) {
+                self.inline(targets, detached)?;
+            }
+        }
+        detached.flags.extend_from_slice(&definition.flags);
+        Some(())
+    }
+}
