@@ -1,6 +1,6 @@
 //! `workbench progress`: shows how far the user's own stages have come through the course.
 //!
-//! Each step gets one row, and at most one assessment: that of the stage which faces its challenge. Results aren't
+//! Each step gets one row. The stages that face its challenge are assessed until one of them meets it. Results aren't
 //! cached, so they always reflect the current code.
 
 use std::path::PathBuf;
@@ -138,34 +138,59 @@ impl<'a> CourseTable<'a> {
         }
         for stage in others {
             let challenge = self.workspace.lineage(stage).pop().unwrap_or(stage);
-            self.print_assessment(challenge, stage).await?;
+            self.assessed.push(stage);
+            let result = self.assess(stage).await?;
+            self.print_result(challenge, stage, &result)?;
         }
         Ok(())
     }
 
     /// Returns whether the reader is done with the step.
     async fn print_step(&mut self, step: &'a CourseStep) -> Result<bool, Error> {
-        match self.course.status(step) {
-            StepStatus::Faced(stage) => self.print_assessment(&step.challenge, stage).await,
-            // The stage's code is for the later challenge now, and may no longer suit this one.
-            StepStatus::MovedOn { stage, challenge } => {
-                self.print_row(&step.challenge, &format!("{stage} has moved on to {challenge}"))?;
-                Ok(true)
+        let mut failed = vec![];
+        for candidate in self.course.candidates(step) {
+            let (stage, result) = match candidate {
+                StepStatus::Faced(stage) => {
+                    self.assessed.push(stage);
+                    (stage, self.assess(stage).await?)
+                }
+                // The stage's code is for the later challenge now, and may no longer suit this one.
+                StepStatus::MovedOn { stage, challenge } => {
+                    (stage, StageResult::moved_on(challenge))
+                }
+                _ => continue,
+            };
+            if result.is_met {
+                for (other, _) in failed {
+                    let note = format!(
+                        "{other} doesn't meet {}, but {stage} has completed that step.",
+                        step.challenge
+                    );
+                    self.failures += &wrap("", "  ", &note);
+                }
+                self.print_result(&step.challenge, stage, &result)?;
+                return Ok(true);
             }
-            _ => {
-                self.print_row(&step.challenge, "-")?;
-                Ok(false)
-            }
+            failed.push((stage, result));
         }
+
+        if failed.is_empty() {
+            self.print_row(&step.challenge, "-")?;
+        }
+        for (index, (stage, result)) in failed.iter().enumerate() {
+            self.print_result(if index == 0 { &step.challenge } else { "" }, stage, result)?;
+        }
+        Ok(false)
     }
 
-    /// Returns whether the stage meets its challenge.
-    async fn print_assessment(&mut self, challenge: &str, stage: &'a str) -> Result<bool, Error> {
-        let row = self.assess(stage).await?;
-        self.assessed.push(stage);
-        self.print_row(challenge, &format!("{stage} {}", row.words))?;
-        self.failures += &row.advice;
-        Ok(row.is_met)
+    fn print_result(
+        &mut self,
+        challenge: &str,
+        stage: &str,
+        result: &StageResult,
+    ) -> Result<(), Error> {
+        self.failures += &result.advice;
+        self.print_row(challenge, &format!("{stage} {}", result.words))
     }
 
     async fn assess(&self, stage: &str) -> Result<StageResult, Error> {
@@ -244,6 +269,14 @@ struct StageResult {
 }
 
 impl StageResult {
+    fn moved_on(challenge: &str) -> StageResult {
+        StageResult {
+            words: format!("has moved on to {challenge}"),
+            is_met: true,
+            advice: String::new(),
+        }
+    }
+
     fn failed(words: &str, command: &str) -> StageResult {
         StageResult {
             words: words.to_owned(),

@@ -18,6 +18,7 @@ crate::tests![
     a_chapters_watch_command_gives_the_stage_its_challenge,
     progress_shows_the_course_and_the_next_chapter,
     progress_reports_a_stage_that_does_not_compile,
+    a_failing_experiment_does_not_undo_a_step,
 ];
 
 /// The stage's server. It forwards each value once, so it fails exactly if there is a partition.
@@ -200,4 +201,16 @@ fn progress_shows_the_course_and_the_next_chapter() {
 
 fn progress_reports_a_stage_that_does_not_compile() {
     assert_says(&progress("broken", |_| {}), "small my-stage does not compile");
+}
+
+fn a_failing_experiment_does_not_undo_a_step() {
+    let output = progress(SERVER, |folder| {
+        add_course(folder);
+        append(
+            &folder.join("a-copy/Cargo.toml"),
+            "[package.metadata.stage]\nflags = '$(small) typo'\n",
+        );
+    });
+    assert_says(&output, "small my-stage meets it");
+    assert_says(&output, "a-copy doesn't meet small, but my-stage has completed that step.");
 }

@@ -90,16 +90,26 @@ impl<'a> Course<'a> {
     ///
     /// A stage never counts for a step that it hasn't reached. It might happen to pass, but the reader would miss a chapter.
     pub fn status(&self, step: &CourseStep) -> StepStatus<'_> {
+        self.candidates(step).into_iter().next().unwrap_or(StepStatus::NotStarted)
+    }
+
+    /// The stages that can complete a step, starting with that of [`Course::status`]. One is enough, so an experiment
+    /// in a copy takes nothing away. But a stage that has moved on doesn't hide a failure of the chapter's own stage.
+    pub fn candidates(&self, step: &CourseStep) -> Vec<StepStatus<'_>> {
         let mut reached = self.own_stages();
         reached.retain(|(stage, faced)| self.has_reached(stage, faced, step));
-        let best = reached
-            .into_iter()
-            .min_by_key(|(stage, faced)| (*stage != step.stage, self.position(&faced.challenge)));
-        match best {
-            None => StepStatus::NotStarted,
-            Some((stage, faced)) if faced.challenge == step.challenge => StepStatus::Faced(stage),
-            Some((stage, faced)) => StepStatus::MovedOn { stage, challenge: &faced.challenge },
+        reached
+            .sort_by_key(|(stage, faced)| (*stage != step.stage, self.position(&faced.challenge)));
+
+        let mut candidates = vec![];
+        for (stage, faced) in reached {
+            if faced.challenge == step.challenge {
+                candidates.push(StepStatus::Faced(stage));
+            } else if !candidates.contains(&StepStatus::Faced(&step.stage)) {
+                candidates.push(StepStatus::MovedOn { stage, challenge: &faced.challenge });
+            }
         }
+        candidates
     }
 
     /// The step whose challenge a stage faces. A stage for an exercise has none.
