@@ -25,6 +25,8 @@ pub use name::crate_name;
 pub(crate) use new::files;
 pub use new::{NewStage, workload_code};
 pub use remove::remove;
+#[doc(hidden)]
+pub use replaced::touch_after_other_clone;
 pub use replaced::touch_replaced_files;
 #[doc(hidden)]
 pub use rule_tests::{CHALLENGE_VARIABLE, has_opted_out, has_rule_tests, rule_test_command};

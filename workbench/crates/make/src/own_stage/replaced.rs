@@ -15,7 +15,6 @@ use crate::workspace::{WORKLOAD_FILE, Workspace};
 
 /// Updates the time of each source file that an older file has replaced since the last call. Call this before a build.
 /// Errors are ignored, because cargo reports any file that it can't read.
-#[expect(clippy::disallowed_types, reason = "a file's time is real")]
 pub fn touch_replaced_files(workspace: &Workspace) {
     // Workspaces can share a `CARGO_TARGET_DIR`. With a shared list, they would keep touching each other's files.
     let folder = workspace.root().join("target/make");
@@ -26,14 +25,32 @@ pub fn touch_replaced_files(workspace: &Workspace) {
     for path in sources(workspace) {
         let is_known = entry(&path).is_none_or(|entry| known.contains(entry.as_str()));
         if !is_known && modified(&path) < listed_at {
-            let _ =
-                File::open(&path).and_then(|file| file.set_modified(std::time::SystemTime::now()));
+            touch(&path);
         }
         entries.extend(entry(&path).map(|entry| entry + "\n"));
     }
     if entries != text {
         let _ = fs::create_dir_all(folder).and_then(|()| fs::write(list, entries));
     }
+}
+
+/// Updates the times of all stages' files, if another clone was the last to build in cargo's target folder. Cargo can't
+/// tell the two clones' packages apart. `record` is a file in that folder.
+#[doc(hidden)]
+pub fn touch_after_other_clone(workspace: &Workspace, record: &Path) {
+    let Ok(clone) = workspace.root().join(".").canonicalize() else { return };
+    let clone = clone.display().to_string();
+    match fs::read_to_string(record) {
+        Ok(last) if last == clone => return,
+        Ok(_) => sources(workspace).for_each(|path| touch(&path)),
+        Err(_) => {}
+    }
+    let _ = fs::write(record, clone);
+}
+
+#[expect(clippy::disallowed_types, reason = "a file's time is real")]
+fn touch(path: &Path) {
+    let _ = File::open(path).and_then(|file| file.set_modified(std::time::SystemTime::now()));
 }
 
 fn sources(workspace: &Workspace) -> impl Iterator<Item = PathBuf> {

@@ -370,3 +370,15 @@ fn soak_selects_every_package_that_has_an_ignored_test() {
         );
     }
 }
+
+#[test]
+fn stages_are_rebuilt_after_another_clone_has_used_the_target_folder() {
+    let folder = Folder::with_makefile();
+    let touched_after = |command: &str| {
+        let aged = "touch -t 202001010000 echo/src/lib.rs then && rm -f target/make/sources";
+        folder.shell(&format!("{aged} && {command} && make report")).succeeds();
+        folder.shell("find echo/src/lib.rs -newer then").succeeds()
+    };
+    assert_eq!(touched_after("make report"), "");
+    assert_eq!(touched_after("echo /other >target/make/last-clone"), "echo/src/lib.rs\n");
+}
