@@ -62,7 +62,7 @@ pub fn add(table: &mut Table) {
 
 /// A server that passes the sweep of 5b, but not its checkpoint.
 pub fn uses_seq_kv() -> Program {
-    twisted::<Server, Twist>(&[Lists, Sequential])
+    twisted::<Logs, Twist>(&[Lists, Sequential])
 }
 
 #[derive(Clone, Copy, PartialEq)]

@@ -228,7 +228,7 @@ fn a_stage_with_custom_flags_can_be_removed() {
 fn a_stage_that_others_need_is_not_removed() {
     let folder = with_echo();
     folder.does("make new MODULE=first FROM=echo");
-    folder.does("make new MODULE=second FROM=first");
+    folder.stage("second", "$(first)");
     let before = folder.listing();
     for (name, why) in [
         ("echo", "it belongs to the tutorial"),
