@@ -13,7 +13,7 @@ use world::workload::WorkloadKind;
 use super::panics::FatalException;
 use super::seed_outcome::{
     CLOSED_CLIENT, DIRECTED_RACE, FEW_OPERATIONS, OVERLOAD, PANICS, SERDE_ERRORS, SeedOutcome,
-    UNREADABLE_REPLIES, UNTRIED_RESTARTS, VACUOUS_SCENARIO,
+    UNMEASURED_KEY_SHARE, UNREADABLE_REPLIES, UNTRIED_RESTARTS, VACUOUS_SCENARIO,
 };
 use super::sweep_numbers::is_rarely_served;
 use super::tolerated::consequence;
@@ -115,10 +115,14 @@ impl RunGroups {
     /// did test a restart, and `rarely-served` if enough other runs were served.
     pub(crate) fn warned(&self) -> Vec<&FailedRuns> {
         let valid: u64 = self.passed.values().map(|group| group.runs).sum();
-        let large =
-            valid.saturating_sub(self.warned.get(FEW_OPERATIONS).map_or(0, |group| group.runs));
+        let count = |mark| self.warned.get(mark).map_or(0, |group| group.runs);
+        let large = valid.saturating_sub(count(FEW_OPERATIONS));
         let warned = self.warned.iter().filter(|(name, group)| match name.as_str() {
-            DIRECTED_RACE | FEW_OPERATIONS | VACUOUS_SCENARIO => false,
+            DIRECTED_RACE | FEW_OPERATIONS | UNMEASURED_KEY_SHARE | VACUOUS_SCENARIO => false,
+            // Faults can leave a correct server too few successes in some runs, while the others measure its hottest key.
+            name if name == Finding::UNTESTED.name() => {
+                group.runs > count(UNMEASURED_KEY_SHARE) || 2 * group.runs > valid
+            }
             name if name == Finding::VACUOUS.name() => {
                 group.runs == valid && self.failed.is_empty()
             }
@@ -301,6 +305,22 @@ fn describe(failure: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_unmeasured_key_share_is_a_warning_only_if_most_runs_have_it() {
+        let mut groups = RunGroups::default();
+        let mut warnings_after = |findings: &[&str]| {
+            let findings = findings.iter().map(ToString::to_string).collect();
+            let verdict = Some(world::checker::Verdict::Valid);
+            groups.add(&SeedOutcome { verdict, findings, ..SeedOutcome::default() });
+            groups.warned().len()
+        };
+        assert_eq!(warnings_after(&["untested", UNMEASURED_KEY_SHARE]), 1);
+        for _ in 0..5 {
+            assert_eq!(warnings_after(&[]), 0);
+        }
+        assert_eq!(warnings_after(&["untested"]), 1);
+    }
 
     #[test]
     fn crashes_are_grouped_by_their_exception() {

@@ -76,6 +76,9 @@ pub(crate) const OVERLOAD: &str = "overload";
 /// The finding for a valid run that didn't really test restarts: none of its kills could have revealed lost state.
 pub(crate) const UNTRIED_RESTARTS: &str = "untried-restarts";
 
+/// Marks a run that is `untested` because too few operations succeeded for `--max-key-share`. It is counted, but not shown.
+pub(crate) const UNMEASURED_KEY_SHARE: &str = "unmeasured-key-share";
+
 /// The finding for a valid run that is too small to show how often the cluster serves. It is counted, but not shown.
 pub(crate) const FEW_OPERATIONS: &str = "few-operations";
 

@@ -5,13 +5,17 @@ use world::record::history::Kind;
 use world::record::outages::{Outage, OutageKind};
 
 use super::FinishedRun;
+use crate::options::Options;
+
+/// With this many clients for each node, some are usually free when the node restarts.
+const ENOUGH_CLIENTS: usize = 20;
 
 /// Returns a caveat for a valid run with kills, if none of the kills could have revealed a loss of state.
 ///
 /// A kill can reveal lost state only if the node had state to lose, and answers a client after its restart. A node is
 /// assumed to have state if it answered a client before the kill. If the servers exchange messages, they may share
 /// state, so an earlier answer from any node is enough.
-pub fn untried_restarts(run: &FinishedRun) -> Option<String> {
+pub fn untried_restarts(run: &FinishedRun, options: &Options) -> Option<String> {
     let is_valid = run.results.as_ref()?.verdict == Verdict::Valid;
     let answers = || {
         run.history.pairs().filter_map(|(operation, _, end)| {
@@ -27,10 +31,17 @@ pub fn untried_restarts(run: &FinishedRun) -> Option<String> {
     };
     let is_kill = |outage: &&Outage| outage.kind == OutageKind::Killed && !outage.is_destruction();
     let mut kills = run.info.outages.iter().filter(is_kill).peekable();
-    (is_valid && kills.peek().is_some() && !kills.any(is_tested)).then(|| {
+    if !is_valid || kills.peek().is_none() || kills.any(is_tested) {
+        return None;
+    }
+
+    let advice = if options.workers() < ENOUGH_CLIENTS * options.nodes.count() {
+        format!("A client of a dead node waits for seconds: try --concurrency {ENOUGH_CLIENTS}n,")
+    } else {
+        "Try another seed,".to_owned()
+    };
+    Some(format!(
         "No node answered a client both before a kill and after the restart, so this run says nothing about \
-         restarts. A client of a dead node waits for seconds: try --concurrency 20n, or a longer --time-limit. A \
-         program that is slow to start needs a longer --nemesis-interval."
-            .to_owned()
-    })
+         restarts. {advice} or a longer --time-limit. A program that is slow to start needs a longer --nemesis-interval."
+    ))
 }

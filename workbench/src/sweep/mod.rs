@@ -35,7 +35,7 @@ use crate::options::Options;
 use crate::output::run_info::RunInfo;
 use crate::output::seed_outcome::{
     CLOSED_CLIENT, DIRECTED_RACE, FEW_OPERATIONS, OVERLOAD, PANICS, PartitionOutcome, SERDE_ERRORS,
-    UNREADABLE_REPLIES, UNTRIED_RESTARTS, VACUOUS_SCENARIO,
+    UNMEASURED_KEY_SHARE, UNREADABLE_REPLIES, UNTRIED_RESTARTS, VACUOUS_SCENARIO,
 };
 use crate::output::tolerated::avoidable_reply;
 use crate::process_pool::{ProcessPool, ProcessRun};
@@ -159,6 +159,11 @@ fn findings_for_sweep(options: &Options, results: &Results) -> Vec<&'static str>
     if options.scenario.is_some() && findings.contains(&Finding::VACUOUS.name()) {
         findings.push(VACUOUS_SCENARIO);
     }
+    let has_key_share = results.targets.iter().any(|target| target.name == "hot-key-share");
+    let is_untested = is_valid && findings.contains(&Finding::UNTESTED.name());
+    if is_untested && options.added().max_key_share.is_some() && !has_key_share {
+        findings.push(UNMEASURED_KEY_SHARE);
+    }
     findings
 }
 
@@ -183,7 +188,7 @@ fn has_untried_restarts(
         results: Some(results.clone()),
         journal: KeptJournal::InMemory("".into()),
     };
-    untried_restarts(&run).is_some()
+    untried_restarts(&run, options).is_some()
 }
 
 impl PartitionOutcome {

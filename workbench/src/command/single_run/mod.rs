@@ -241,7 +241,7 @@ impl EndedRun {
     fn add_caveats(&self, run: &mut FinishedRun, caveats: FindCaveats) {
         run.info.caveats.extend(caveats(&self.store, self.seed));
         if self.options.scenario.is_none() {
-            let untried = untried_restarts(run);
+            let untried = untried_restarts(run, &self.options);
             run.info.caveats.extend(untried);
         }
         if run.info.outcome == RunOutcome::Valid {
