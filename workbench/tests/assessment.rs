@@ -1,5 +1,9 @@
 //! A test in a project outside the clone asks the same question as `make test`.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use common::{Handler, Node, Result};
+use serde_json::{Value, json};
 use workbench::Stage;
 
 #[test]
@@ -30,4 +34,32 @@ fn the_checkpoints_are_built_in() {
 #[should_panic(expected = "did you mean broadcast-3c?")]
 fn a_misspelt_challenge_is_rejected() {
     Stage::with_challenge("mine", "3c");
+}
+
+/// Counts its requests in a static. That is harmless for an echo, but real nodes would generate the same IDs.
+struct CountsInStatic;
+
+impl Handler for CountsInStatic {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(_: Node) -> Self {
+        CountsInStatic
+    }
+
+    async fn handle(&self, request: Value) -> Result<Value> {
+        static COUNT: AtomicU64 = AtomicU64::new(0);
+        let count = COUNT.fetch_add(1, Ordering::Relaxed);
+        Ok(match request.get("echo") {
+            Some(echo) => json!({"type": "echo_ok", "echo": echo}),
+            None => json!({"type": "generate_ok", "id": count}),
+        })
+    }
+}
+
+#[test]
+#[should_panic(expected = "This test cannot judge ids, which keeps state in a static")]
+fn a_static_is_rejected_only_if_replies_depend_on_it() {
+    Stage::with_challenge("echoes", "echo").assert_meets_challenge::<CountsInStatic>();
+    Stage::with_challenge("ids", "unique-ids").assert_meets_challenge::<CountsInStatic>();
 }

@@ -1,5 +1,6 @@
 //! Assesses a server inside a test, for projects that have no Makefile.
 
+use std::io::{self, Write};
 use std::ops::ControlFlow;
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
@@ -7,10 +8,11 @@ use std::time::Duration;
 
 use common::Handler;
 use runner::cluster::tasks::Program;
+use runner::virtual_time::state_leak_evidence;
 use workbench_make::workspace::FlagsFor;
 use world::error::Error;
 use world::plan::scenario::ScenarioFile;
-use world::text::quoted;
+use world::text::{quoted, wrap};
 
 use super::{
     Assessed, Assessor, Assignment, ProgressListener, RuleTests, SweepEnd, Tester, default_seeds,
@@ -35,6 +37,9 @@ impl Stage {
     /// races. Rule tests are a test program of their own, so they aren't included.
     ///
     /// Panics if the server fails. The message names the finding, the seed, and the command that explains the run.
+    ///
+    /// All nodes of a test share every `static`, unlike real nodes. So this also panics if it finds that the server keeps
+    /// state in one. Any other static, such as a logger, only causes a warning.
     pub fn assert_meets_challenge<H: Handler>(&self) {
         match assess(self, Program::of::<H>()) {
             Ok(Ok(report)) => eprint!("{report}"),
@@ -56,6 +61,7 @@ fn flags_of(challenge: &str) -> Result<String, Error> {
 fn assess(stage: &Stage, program: Program) -> Result<Result<String, String>, Error> {
     let requirements = &assignment(stage)?.requirements()?;
     let tester = &InProcess { name: &stage.name, program };
+    tester.check_statics(&requirements.flags)?;
     let seeds = default_seeds(&requirements.flags);
     let assessor = Assessor { requirements, seeds, tester, progress: &Silent };
 
@@ -91,6 +97,39 @@ fn now<T>(future: impl Future<Output = T>) -> T {
 struct InProcess<'a> {
     name: &'a str,
     program: Program,
+}
+
+impl InProcess<'_> {
+    /// `make test` can give each node a process, and so its own statics, but a test can't. Fails if that makes a
+    /// difference, and warns if it might.
+    fn check_statics(&self, flags: &[String]) -> Result<(), Error> {
+        let Some(variable) = self.program.own_static() else { return Ok(()) };
+        let name = self.name;
+        let flags_in_words: Vec<String> = flags.iter().map(quoted).collect();
+        let explain = |problem: String| {
+            let text = format!(
+                "{problem} In a test, all nodes and runs share a static, but real nodes don't. Keep the state in fields \
+                 of your server, or use this command, which can separate the nodes:"
+            );
+            let command = format!(
+                "cargo run --example simulate-{name} -- sweep {}",
+                flags_in_words.join(" ")
+            );
+            format!("{}  {command}", wrap("", "", &text))
+        };
+
+        if let Some(evidence) = state_leak_evidence(&self.program, &parse(flags)?.run_settings()) {
+            return Err(Error::Asked(explain(format!(
+                "This test cannot judge {name}, which keeps state in a static, such as {variable}. {evidence}"
+            ))));
+        }
+        let warning = explain(format!(
+            "warning: if the replies of {name} depend on a static, such as {variable}, this test's verdict may be wrong."
+        ));
+        // The harness would hide the `eprintln!` of a test that passes.
+        let _ = writeln!(io::stderr(), "{warning}");
+        Ok(())
+    }
 }
 
 impl Tester for InProcess<'_> {
