@@ -179,7 +179,8 @@ fn a_stage_from_scratch_is_the_starter_with_the_challenge_that_was_named() {
         let manifest = folder.read(&format!("{name}/Cargo.toml"));
         assert_contains(&manifest, &format!("name = \"{name}\"\n"));
         assert_contains(&manifest, "description = \"Your own stage.\"");
-        assert_contains(&manifest, &format!("\nflags = \"$({challenge})\"\n\n[dependencies]"));
+        let lasting = challenge.trim_start_matches("my-");
+        assert_contains(&manifest, &format!("\nflags = \"$({lasting})\"\n\n[dependencies]"));
         assert_contains(&manifest, &format!("name = \"simulate-{name}\"\n"));
         assert_contains(&manifest, "\ntokio.workspace = true\n");
         let server = folder.read(&format!("{name}/src/lib.rs"));
