@@ -83,18 +83,38 @@ impl Curriculum {
         }
     }
 
-    /// If the user has asked for a later challenge whose chapter keeps this stage, makes it the stage's own. The
-    /// chapter's `make watch` then has the same effect as Enter.
+    /// Gives a chapter's own `make watch` command the same effect as Enter. With a stage of another name, the command
+    /// may be an experiment, so that stage has to wait for [`Curriculum::record_pass`].
     ///
     /// Fails if the stage's `Cargo.toml` cannot be read or written.
     pub fn catch_up(&mut self) -> Result<(), Error> {
-        let (Some(stage), Some(challenge)) = (self.0.subject.stage(), &self.0.challenge) else {
-            return Ok(());
-        };
-        if Catalogue::open()?.course()?.is_later_step_for(stage, challenge) {
-            self.move_on(&challenge.clone(), None)?;
+        let Some((stage, challenge)) = self.later_step()? else { return Ok(()) };
+        if Catalogue::open()?.course()?.step(&challenge).is_some_and(|step| step.stage == stage) {
+            self.move_on(&challenge, None)?;
         }
         Ok(())
+    }
+
+    /// Call this when a round has passed. If the stage has met a later step than its own, moves it on to that step.
+    ///
+    /// Fails if the stage's `Cargo.toml` cannot be read or written.
+    pub fn record_pass(&self) -> Result<(), Error> {
+        if let Ok(Some((stage, challenge))) = self.later_step()
+            && self.0.requirements()?.are_whole()
+            && let Some(note) = Catalogue::open()?.move_on(stage, &challenge, None)?
+        {
+            print_stderr(&note);
+        }
+        Ok(())
+    }
+
+    /// The stage and the challenge, if the user has asked for a later challenge whose chapter keeps the stage.
+    fn later_step(&self) -> Result<Option<(&str, String)>, Error> {
+        let (Some(stage), Some(challenge)) = (self.0.subject.stage(), &self.0.challenge) else {
+            return Ok(None);
+        };
+        let is_later = Catalogue::open()?.course()?.is_later_step_for(stage, challenge);
+        Ok(is_later.then(|| (stage, challenge.clone())))
     }
 
     /// Switches to `challenge`, after the current one has been passed.

@@ -168,6 +168,9 @@ impl Watch {
                 print_outcome(&outcome)?;
                 self.offer_next_challenge(&outcome);
             }
+            if outcome.kind == RoundKind::Valid {
+                curriculum.record_pass()?;
+            }
             if !outcome.may_be_transient {
                 return Ok(());
             }
