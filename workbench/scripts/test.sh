@@ -61,7 +61,7 @@ test_stage() {
         summarise "the tests of $folder"
     fi
     # Whoever sets a variable such as CHALLENGE= or SEED= wants a verdict, whatever the stage is called.
-    if contains "$failing_stages" "$folder" && contains "MODULE STAGE" "${3:-MODULE}"; then
+    if contains "$failing_stages workbench/starter" "$folder" && contains "MODULE STAGE" "${3:-MODULE}"; then
         result=skipped
         summarise "the challenge of $folder: in the book, it isn't meant to pass"
     else

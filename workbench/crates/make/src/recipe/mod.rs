@@ -21,6 +21,7 @@ use self::names::with_canonical_names;
 use crate::build::Profile;
 use crate::error::{MakeError, reject};
 use crate::goal::{Goal, Variable};
+use crate::workspace::STARTER;
 
 /// The action that remains after a goal has been checked and its programs have been built.
 #[derive(Debug)]
@@ -75,6 +76,12 @@ pub fn assess(make: &Context) -> Result<LastStep, MakeError> {
 }
 
 fn check_test(make: &Context) -> Result<(), MakeError> {
+    // The starter has no challenge of its own, so it is only built.
+    if make.asked.get(Variable::Stage) == Some(STARTER)
+        && make.asked.get(Variable::Challenge).is_none()
+    {
+        return Ok(());
+    }
     if make.asked.get(Variable::Stage).is_some() {
         return runs::check_assessment(make).map(drop);
     }

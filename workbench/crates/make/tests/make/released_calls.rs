@@ -86,3 +86,8 @@ fn the_goals_for_stages_accept_their_variables_beside_any_other_goal() {
         }
     }
 }
+
+#[test]
+fn make_test_accepts_the_starter() {
+    assert_eq!(workspace().does("make test MODULE=starter"), "");
+}
