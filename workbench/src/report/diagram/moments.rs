@@ -139,7 +139,8 @@ impl Moment {
             if message.sent != time {
                 continue;
             }
-            let step = cause(message, &arrived).map_or(0, |step| step + 1);
+            let earlier = cause(message, &arrived).or(moment.step_before(message, selection));
+            let step = earlier.map_or(0, |step| step + 1);
             let position = Position { step, slot: 0, slanted: false };
             moment.starts.insert(index, position);
             if message.is_instant() {
@@ -154,6 +155,14 @@ impl Moment {
         moment.take_slots(selection, slots);
         moment.measure();
         moment
+    }
+
+    /// If a client's `request` had to wait, the last step in which its node has sent a message so far.
+    fn step_before(&self, request: &DiagramMessage, selection: &Selection) -> Option<usize> {
+        selection.order.predecessor(request.id)?;
+        let starts = self.starts.iter();
+        let own = starts.filter(|(index, _)| selection.messages[**index].src == request.dest);
+        own.map(|(_, position)| position.step).max()
     }
 
     /// Assigns a slot to each message sent at this moment. Slanted arrows in one step never share a slot, even if their

@@ -13,6 +13,7 @@ use world::service::Service;
 use world::workload::Workload;
 
 use super::MAX_MESSAGES;
+use crate::report::handling::HandlingOrder;
 use crate::report::message_window::{Message, MessageWindow, Window};
 
 /// What a diagram shows.
@@ -22,12 +23,13 @@ pub struct Selection<'a> {
     pub nodes: BTreeSet<usize>,
     /// The services that have a lifeline. A service has one only if it sends or receives one of `messages`.
     pub services: BTreeSet<Service>,
-    /// The messages, in the order of sending.
+    /// The messages, in the order of sending. A client's request appears where its node handled it.
     pub messages: Vec<DiagramMessage<'a>>,
     /// The time interval that is shown. It ends early if there are too many messages.
     pub window: Window,
     /// How many of the window's messages are omitted because they don't fit.
     pub left_out: usize,
+    pub(super) order: HandlingOrder,
 }
 
 /// A message, with the details that a diagram needs.
@@ -80,7 +82,12 @@ impl<'a> Selection<'a> {
         let shown =
             |message: &DiagramMessage| is_shown(message.sender()) && is_shown(message.receiver());
         let mut messages: Vec<_> = DiagramMessage::all(message_window).filter(shown).collect();
-        messages.sort_compact_by_key(|message| (message.sent, message.id, message.duplicate));
+        let order = HandlingOrder::of(message_window);
+        messages.sort_compact_by_key(|message| {
+            let predecessor = order.predecessor(message.id);
+            let position = predecessor.unwrap_or(message.id);
+            (message.sent, position, predecessor.is_some(), message.id, message.duplicate)
+        });
         let mut window = message_window.window;
         let found = messages.len();
         if found > MAX_MESSAGES {
@@ -101,7 +108,7 @@ impl<'a> Selection<'a> {
         });
         let left_out = found - messages.len() + message_window.left_out;
         let services = messages.iter().filter_map(DiagramMessage::service).collect();
-        Selection { message_window, nodes, services, messages, window, left_out }
+        Selection { message_window, nodes, services, messages, window, left_out, order }
     }
 }
 

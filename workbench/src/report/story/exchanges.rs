@@ -18,7 +18,6 @@ use std::time::Duration;
 
 use world::compact::{IndexMap, SortCompact};
 use world::endpoint::Endpoint;
-use world::json::fields::Fields;
 use world::record::journal::Fate;
 use world::record::queues::describe_wait;
 use world::time::Time;
@@ -28,6 +27,7 @@ use super::fold::{FoldRules, Repeats};
 use super::line::{Line, Rank, is_later};
 use super::messages::{body, content, quoter};
 use super::quote::{Quoter, unquoted};
+use crate::report::handling::field;
 use crate::report::message_window::{Message, MessageWindow};
 
 /// A message that takes longer than this is shown with its arrival time.
@@ -263,10 +263,6 @@ fn loss(message: &Message) -> Option<&'static str> {
         Fate::Missed { .. } => Some("dropped, receiver is down"),
         Fate::UnderWay => Some("still in flight at the end"),
     }
-}
-
-fn field<'a>(message: &'a Message, name: &str) -> Option<&'a str> {
-    Some(Fields::read(message.body.get()).ok()?.get(name)?.get())
 }
 
 fn full_content(message: &Message) -> String {

@@ -6,6 +6,7 @@ use world::text::wrap;
 use world::time::Time;
 
 use super::fold::{FoldRules, Folding, Repeats};
+use crate::report::handling::HandlingOrder;
 
 /// How many characters of text fit into a row, next to the time.
 const MAX_CHARS: usize = 66;
@@ -28,6 +29,14 @@ pub enum Rank {
     Operation,
     /// The rank of the message with this ID. Any node activity that the message causes has the same rank.
     Message(u64),
+}
+
+impl Rank {
+    /// The rank of what a node does when it handles the message with this ID.
+    pub(super) fn of_handling(id: u64, order: &HandlingOrder) -> Rank {
+        // Of two lines with the same rank, an operation comes first. So it can share the next message's rank.
+        Rank::Message(order.predecessor(id).map_or(id, |predecessor| predecessor + 1))
+    }
 }
 
 /// Determines which lines remain when a long story is abridged.

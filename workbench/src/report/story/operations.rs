@@ -15,13 +15,14 @@ use super::attempts;
 use super::line::{Importance, Line, Rank, is_later};
 use super::messages::is_request;
 use super::quote::Quoter;
+use crate::report::handling::HandlingOrder;
 use crate::report::message_window::{Message, MessageWindow};
 
 /// How many characters of an error are shown. The limit is high, because the text may explain the whole failure.
 const MAX_ERROR_CHARS: usize = 300;
 
-/// Returns a line for each operation and its result. Each line has the time at which the operation was invoked.
-/// The callback `importance` rates each operation, or returns `None` to omit it.
+/// Returns a line for each operation and its result. Each line has the time at which the operation was invoked, or left
+/// its node's queue. The callback `importance` rates each operation, or returns `None` to omit it.
 pub fn lines(
     message_window: &MessageWindow,
     history: &History,
@@ -88,6 +89,7 @@ struct Narrator<'a> {
     first_requests: BTreeSet<u64>,
     /// For each instant, the ID of the first message that was sent between servers.
     first_server_messages: IndexMap<Time, u64>,
+    order: HandlingOrder,
 }
 
 impl<'a> Narrator<'a> {
@@ -115,7 +117,16 @@ impl<'a> Narrator<'a> {
             let first = first_server_messages.entry(message.sent).or_insert(message.id);
             *first = message.id.min(*first);
         }
-        Narrator { window, history, quoter, first_probe, first_requests, first_server_messages }
+        let order = HandlingOrder::of(window);
+        Narrator {
+            window,
+            history,
+            quoter,
+            first_probe,
+            first_requests,
+            first_server_messages,
+            order,
+        }
     }
 
     fn value(&self, event: &Event) -> String {
@@ -158,28 +169,40 @@ impl<'a> Narrator<'a> {
     fn line(&self, operation: &SentOperation, request: &str, reply: &str) -> Line {
         let SentOperation { node, invoked, completed, .. } = *operation;
         let mut text = format!("{request} at {node}: {reply}");
+        let dequeued = self.dequeued(operation);
+        let time = dequeued.unwrap_or(invoked.time);
+        if dequeued.is_some() {
+            text += &format!(", queued since {}", invoked.time);
+        }
         if invoked.is_final {
             // The timing of final operations does not matter.
             text.insert_str(0, "final ");
         } else if let Some(completed) = completed
             && completed.failure != Some(Failure::Timeout)
-            && is_later(completed.time, invoked.time)
+            && is_later(completed.time, time)
         {
             text += &format!(", answered at {}", completed.time);
         }
-        Line::new(invoked.time, self.rank(operation), text)
+        let rank = if dequeued.is_some() { Rank::Operation } else { self.rank(operation) };
+        Line::new(time, rank, text)
     }
 
-    /// An operation precedes the messages of its instant, unless a server had already sent one. The story then keeps
-    /// the journal's order.
+    /// When the node took the operation's request from its queue, if the request had to wait there (`--capacity`).
+    fn dequeued(&self, operation: &SentOperation) -> Option<Time> {
+        let request = operation.request.filter(|_| !operation.invoked.is_final)?;
+        let queued = self.window.queued_at(request)?;
+        request.delivered().filter(|at| is_later(*at, queued))
+    }
+
+    /// An operation appears where its node handled it. If no server had sent a message by then, it precedes all messages
+    /// of its instant.
     fn rank(&self, operation: &SentOperation) -> Rank {
-        if let Some(request) = operation.request
-            && let Some(&first) = self.first_server_messages.get(&operation.invoked.time)
-            && first < request.id
-        {
-            return Rank::Message(request.id);
+        let Some(request) = operation.request else { return Rank::Operation };
+        let handled = Rank::of_handling(request.id, &self.order);
+        match self.first_server_messages.get(&operation.invoked.time) {
+            Some(&first) if Rank::Message(first) < handled => handled,
+            _ => Rank::Operation,
         }
-        Rank::Operation
     }
 
     /// The series that the operation belongs to, if its `line` may be merged with others.
