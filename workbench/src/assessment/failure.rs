@@ -2,8 +2,12 @@
 
 use world::text::{counted, wrap};
 
+use super::diagnosis::Diagnosis;
 use crate::checkpoint::Checkpoint;
-use crate::output::seed_outcome::SeedOutcome;
+use crate::output::seed_outcome::{PANICS, SeedOutcome};
+
+/// In a checkpoint's description, these words start the guess at the server's mistake.
+const LIKELY_CAUSES: &str = "Likely causes of a miss:";
 
 pub enum Failure {
     /// The program that executes the runs exited early. `part` is a sentence's subject, such as `The sweep`.
@@ -34,11 +38,40 @@ pub struct MissedCheckpoint {
     pub outcome: SeedOutcome,
 }
 
+impl MissedCheckpoint {
+    /// What the checkpoint requires. Its likely causes follow, unless the run's record has the cause.
+    pub fn description(&self, diagnosis: &Diagnosis) -> &str {
+        let has_panic = self.outcome.findings.iter().any(|finding| finding == PANICS);
+        if has_panic || diagnosis.has_cause() {
+            return self.requirement();
+        }
+        &self.checkpoint.description
+    }
+
+    /// The checkpoint's description without its likely causes.
+    pub fn requirement(&self) -> &str {
+        self.checkpoint.description.split(LIKELY_CAUSES).next().unwrap_or_default().trim_end()
+    }
+
+    /// The lines that follow the headline.
+    pub fn details(&self, diagnosis: &Diagnosis) -> String {
+        let description = wrap("", "", self.description(diagnosis));
+        description + &finding(&self.outcome) + &diagnosis.cause_lines()
+    }
+}
+
 impl Failure {
     /// What went wrong, in a sentence or two.
     pub fn headline(&self) -> String {
         match self {
             Failure::Unfinished { part, .. } => format!("{part} did not finish."),
+            // The details have the whole error.
+            Failure::Checkpoint(missed) if missed.outcome.verdict.is_none() => {
+                format!(
+                    "{} is not reached. Seed {} has no verdict.",
+                    missed.title, missed.outcome.seed
+                )
+            }
             Failure::Checkpoint(missed) => {
                 format!("{} is not reached. {}", missed.title, missed.outcome.headline())
             }
@@ -61,9 +94,7 @@ impl Failure {
             Failure::Unfinished { output, .. }
             | Failure::RuleTestsDoNotCompile(output)
             | Failure::BrokenRule(output) => format!("{}\n", output.trim_end()),
-            Failure::Checkpoint(missed) => {
-                wrap("", "", &missed.checkpoint.description) + &finding(&missed.outcome)
-            }
+            Failure::Checkpoint(missed) => missed.details(&Diagnosis::of_outcome(&missed.outcome)),
             Failure::Seed(outcome) => finding(outcome),
             Failure::Overloaded { .. } => {
                 "Close other programs, then save or rebuild the node to sweep again.\n".to_owned()

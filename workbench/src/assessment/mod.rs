@@ -12,6 +12,7 @@
 //! 1,000 seeds of `raft-log`. The stage's simulation is the [`Tester`] that executes those runs. If seed 3 is invalid,
 //! the result is [`Failure::Seed`]. Commands differ only in what they show meanwhile, and explain afterwards.
 
+mod diagnosis;
 mod failure;
 mod in_process;
 mod requirements;
@@ -24,6 +25,7 @@ use workbench_make::{Goal, Invocation, Variable};
 use world::error::Error;
 use world::text::wrap;
 
+pub use self::diagnosis::Diagnosis;
 pub use self::failure::{Failure, MissedCheckpoint};
 pub use self::requirements::{Assessed, Assignment, Requirements, default_seeds};
 pub use self::swept::Swept;
@@ -32,6 +34,9 @@ use crate::options::Options;
 use crate::options::words::without_flags;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::stricter::notes_on_seed;
+
+/// Why Maelstrom may pass a server that misses a checkpoint.
+pub const CHECKPOINT_NOTE: &str = "A checkpoint is a scripted run, which Maelstrom doesn't have.\n";
 
 /// Executes the runs and the rule tests of the server that is being assessed.
 pub trait Tester {
@@ -45,6 +50,11 @@ pub trait Tester {
     ) -> Result<SweepEnd, Error>;
 
     async fn test_rules(&self, challenge: &str) -> Result<RuleTests, Error>;
+
+    /// Executes a failing run again, to examine its record. Returns `None` if that isn't possible.
+    async fn diagnose(&self, _flags: &[String], _seed: u64) -> Option<Diagnosis> {
+        None
+    }
 
     /// The command for a single run with these flags, as a person would type it without `make`.
     fn test_command(&self, flags: &[&str]) -> String;
@@ -256,7 +266,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
     }
 
     /// A line with the command that reduces a missed checkpoint to the few events that matter.
-    pub fn shrinking_advice(&self, missed: &MissedCheckpoint) -> String {
+    fn shrinking_advice(&self, missed: &MissedCheckpoint) -> String {
         let Some(command) = self.make_command_for(&missed.checkpoint) else { return String::new() };
         if !missed.outcome.is_shrinkable() {
             return String::new();
@@ -270,9 +280,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
     pub fn notes(&self, failure: &Failure) -> String {
         match failure {
             Failure::Seed(outcome) => self.notes_on_seed(outcome),
-            Failure::Checkpoint(_) => {
-                "A checkpoint is a scripted run, which Maelstrom doesn't have.\n".to_owned()
-            }
+            Failure::Checkpoint(_) => CHECKPOINT_NOTE.to_owned(),
             _ => String::new(),
         }
     }
@@ -298,6 +306,18 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         }
     }
 
+    /// The lines that follow a failure's headline. A checkpoint's run is executed again, in case its record has the cause.
+    async fn details(&self, failure: &Failure) -> String {
+        if let Failure::Checkpoint(missed) = failure
+            && missed.outcome.verdict.is_some()
+            && let Some(diagnosis) =
+                self.tester.diagnose(&self.flags_of(&missed.checkpoint), missed.outcome.seed).await
+        {
+            return missed.details(&diagnosis);
+        }
+        failure.details()
+    }
+
     /// The whole result, for a command that doesn't explain failures itself.
     pub async fn report(&self, assessment: &Assessment) -> Result<String, Error> {
         let warnings = assessment.swept.tally.warning_rows(|seed| self.reproduce(seed));
@@ -314,7 +334,8 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         };
 
         let headline = format!("{} {}", self.requirements.describe_failure(), failure.headline());
-        let mut text = wrap("", "", &headline) + &failure.details() + &self.notes(failure);
+        let mut text =
+            wrap("", "", &headline) + &self.details(failure).await + &self.notes(failure);
         if let Failure::NoEvidence(_) = failure {
             text += &warnings.to_string();
         }
@@ -324,7 +345,8 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         if let Failure::Checkpoint(missed) = failure {
             text += &self.shrinking_advice(missed);
         }
-        if let Failure::Seed(_) = failure
+        if let Failure::Seed(outcome) = failure
+            && !outcome.is_endless
             && let Some(broken) = self.find_broken_rule().await?
         {
             text += &format!("\nA rule test fails too, which may be the cause.\n\n{broken}");

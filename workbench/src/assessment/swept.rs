@@ -28,6 +28,11 @@ impl Swept {
         }
     }
 
+    /// How many seeds have been judged.
+    pub fn count(&self) -> u64 {
+        self.judged.len() as u64
+    }
+
     pub fn has(&self, seed: u64) -> bool {
         self.judged.contains(&seed)
     }

@@ -1,6 +1,7 @@
 //! `workbench shrink`: finds the smallest failing run of a program whose nodes run as real processes.
 
 use std::mem::replace;
+use std::time::Duration;
 
 use clap::Args;
 use runner::console::{Console, Terminal, print, print_stderr};
@@ -13,12 +14,13 @@ use world::text::counted;
 use super::background::{Interrupt, POLL};
 use super::jobs::Jobs;
 use super::node_program::{DrawByDefault, NodeProgram, check_for_processes};
-use super::shrinking::{RUN_AGAIN, Shrinking, scenario_command};
+use super::shrinking::{BRIEF_SEARCH, Shrinking, scenario_command};
 use super::single_run::conclude::{conclude_with, print_what_is_left};
 use super::single_run::scenario_file::write_scenario;
 use super::single_run::{no_verdict, print_race_note};
 use super::stale_program;
 use super::status_line::StatusLine;
+use super::subprocess::updates::{self, SearchResult, Update};
 use crate::options::Options;
 use crate::options::plan_source::PlanSource;
 use crate::process_pool::{ProcessPool, ProcessRun};
@@ -76,7 +78,13 @@ impl ProcessShrinkArguments {
         print_race_note(&introduction);
         let start = Instant::now();
         let shrinking = Shrinking::of_processes(&pool, &options, seed, failing, None)?;
-        let confirmed: Confirmed<ProcessRun> = shrinking.finish(&mut interrupt)?;
+        let is_for_watch = updates::are_requested();
+        let timeout = if is_for_watch { BRIEF_SEARCH } else { Duration::MAX };
+        let confirmed: Confirmed<ProcessRun> = shrinking.finish_within(timeout, &mut interrupt)?;
+        if is_for_watch {
+            let result = SearchResult::of(&confirmed.shrunk, Some(confirmed.reliability()));
+            print(&Update::Shrunk(result).line())?;
+        }
 
         print(&confirmed.describe(start.elapsed().as_secs_f64()))?;
         let status = store(confirmed.run, &program, &options, &console);
@@ -161,6 +169,6 @@ fn store(
         print_what_is_left(&store, &error, &options, console);
         no_verdict(&error, seed)
     });
-    print_stderr(&format!("{RUN_AGAIN}{}", options.reproduce(seed)));
+    print_stderr(&format!("\nRun it again: {}", options.reproduce(seed)));
     Ok(status)
 }

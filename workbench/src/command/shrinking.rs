@@ -2,8 +2,8 @@
 
 use std::io::Write;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use common::Mutex;
@@ -24,9 +24,6 @@ use crate::shrink::parallel::{Confirmed, Progress, shrink_processes};
 use crate::shrink::{Effort, Shrunk, shrink_with};
 use crate::store::Store;
 
-/// `workbench shrink` ends its output with this label, followed by the command that reruns the smallest scenario.
-pub(super) const RUN_AGAIN: &str = "\nRun it again: ";
-
 /// How long `sweep` and `watch` shrink a run of real processes. The `shrink` command has no such limit.
 pub(super) const BRIEF_SEARCH: Duration = Duration::from_secs(60);
 
@@ -46,6 +43,8 @@ struct Shared<T> {
     progress: Mutex<String>,
     /// How many operations the smallest run of real processes has so far.
     operations: AtomicUsize,
+    /// When real processes had reproduced the failure, so that the search for a smaller run could start.
+    reproduced: OnceLock<Instant>,
     /// The smallest run so far, which becomes the result if the search is abandoned.
     so_far: Mutex<Option<T>>,
 }
@@ -106,9 +105,13 @@ impl<T: Send + 'static> Shrinking<T> {
         T: From<Confirmed<ProcessRun>>,
     {
         let (pool, options) = (pool.clone(), options.clone());
+        let rounds_to_reproduce = usize::from(failing.is_none());
         Shrinking::start(seed, true, move |shared| {
             let confirmed = shrink_processes(&pool, &options, seed, failing, &mut |progress| {
                 let Progress { best, round, ended, runs } = progress;
+                if round > rounds_to_reproduce {
+                    shared.reproduced.get_or_init(Instant::now);
+                }
                 let (size, runs) = (best.size(), counted(runs, "run"));
                 shared.operations.store(best.operations().len(), Ordering::SeqCst);
                 let has_time = deadline.is_none_or(|deadline| Instant::now() < deadline);
@@ -128,6 +131,7 @@ impl<T: Send + 'static> Shrinking<T> {
             is_stopped: AtomicBool::new(false),
             progress: Mutex::new(String::new()),
             operations: AtomicUsize::new(usize::MAX),
+            reproduced: OnceLock::new(),
             so_far: Mutex::new(None),
         });
         shared.report(seed, "the first run");
@@ -151,11 +155,22 @@ impl<T: Send + 'static> Shrinking<T> {
     }
 
     /// Waits for the result, and shows the progress. After Ctrl-C, the result is the smallest run so far.
-    pub fn finish(mut self, interrupt: &mut Interrupt) -> Result<T, Error> {
+    pub fn finish(self, interrupt: &mut Interrupt) -> Result<T, Error> {
+        self.finish_within(Duration::MAX, interrupt)
+    }
+
+    /// Like [`Self::finish`], with a `timeout` for real processes. It starts once they have reproduced the failure,
+    /// because that alone can take longer.
+    pub fn finish_within(
+        mut self,
+        timeout: Duration,
+        interrupt: &mut Interrupt,
+    ) -> Result<T, Error> {
         let status = StatusLine::new();
         loop {
             status.set(self.progress());
-            let is_stopped = interrupt.is_requested();
+            let searched = self.shared.reproduced.get().map(Instant::elapsed);
+            let is_stopped = interrupt.is_requested() || searched >= Some(timeout);
             self.shared.is_stopped.store(is_stopped, Ordering::SeqCst);
             if let Some(result) = self.search.poll(POLL) {
                 return result;

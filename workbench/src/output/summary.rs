@@ -39,6 +39,20 @@ pub fn summary(results: &Results, partitions: &[PartitionRecord]) -> String {
     summary.targets(results);
     summary.exceptions(results);
     summary.invalid_output(results);
+    summary.unexpected_replies(&results.unexpected_replies);
+    summary.0.to_string()
+}
+
+/// The summary's rows about targets and replies, if the nodes got them wrong. If one target is missed, all are listed,
+/// because a fix may trade one for another.
+pub(crate) fn mistake_entries(results: &Results) -> String {
+    let mut summary = Summary::default();
+    if results.targets.iter().any(|target| target.verdict() != Verdict::Valid) {
+        summary.targets(results);
+    }
+    summary.silence("Silence", results);
+    summary.exceptions(results);
+    summary.unexpected_replies(&results.unexpected_replies.iter().take(1).cloned().collect());
     summary.0.to_string()
 }
 
@@ -152,14 +166,7 @@ impl Summary {
         self.line("Operations", format!("{}: {ok} ok, {fail} fail, {info} info", total.count()));
         self.failure_reasons(results);
         self.failures_in_outages(results);
-
-        if is_completely_silent(results) {
-            let words = "no node replied to any request: do the nodes flush their output, and end each \
-                         message with a newline?";
-            self.line("", words);
-            let words = "does a handler loop forever or, in a simulation, wait for a thread?";
-            self.line("", words);
-        }
+        self.silence("", results);
 
         for f in &results.stats.never_ok {
             let so = match results.stats.verdict {
@@ -167,6 +174,16 @@ impl Summary {
                 _ => "and that makes the run invalid: history.txt says why",
             };
             self.line("", format!("no {}, {so}", never_ok(results, f)));
+        }
+    }
+
+    fn silence(&mut self, label: &str, results: &Results) {
+        if is_completely_silent(results) {
+            let words = "no node replied to any request: do the nodes flush their output, and end each \
+                         message with a newline?";
+            self.line(label, words);
+            let words = "does a handler loop forever or, in a simulation, wait for a thread?";
+            self.line("", words);
         }
     }
 
@@ -265,9 +282,12 @@ impl Summary {
     fn invalid_output(&mut self, results: &Results) {
         let lines = ["line that is not a valid message", "lines that are not valid messages"];
         self.violations("Invalid output", "printed", lines, &results.invalid_output);
+    }
+
+    fn unexpected_replies(&mut self, replies: &InvalidOutput) {
         let lines =
             ["reply that no request was waiting for", "replies that no request was waiting for"];
-        self.violations("Unexpected", "sent clients", lines, &results.unexpected_replies);
+        self.violations("Unexpected", "sent clients", lines, replies);
     }
 
     fn violations(

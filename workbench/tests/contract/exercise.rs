@@ -6,7 +6,9 @@ use crate::matrix::{Case, Command, Host, Variation};
 use crate::page::Page;
 use crate::printed::follow;
 use crate::rules::Rule::*;
-use crate::rules::{self, check_regression_test, check_run, check_story, check_summary};
+use crate::rules::{
+    self, SmallestRun, check_regression_test, check_run, check_story, check_summary,
+};
 use crate::sandbox::Output;
 use crate::server::Bug;
 use crate::session::{Attempt, Ran, SCENARIO, Session, line};
@@ -194,7 +196,7 @@ fn shrink(session: &mut Session, seed: u64) -> Attempt {
     session.expect(CommandsAgree, ran.shows(symptom), &ran.output, "it fails in another way")?;
     check_run(session, &ran);
     if let Some(stored) = ran.stored.as_ref().filter(|_| is_shrinkable(session)) {
-        check_story(session, &ran.output);
+        check_story(session, &ran.output, SmallestRun::of_shrink(&ran.output.text));
         follow(session, &ran.output, ran.outcome.as_slice())?;
         check_regression_test(session, &stored.text("scenario.toml"))?;
     }
@@ -281,7 +283,11 @@ fn watch(session: &mut Session, seed: u64) -> Attempt {
     session.check(NeverBlamesItsOwnActions, is_settled, &output, "it starts again by itself");
     rules::check_symptom_is_named(session, &output);
     if is_shrinkable(session) && !fails_to_start(session) {
-        check_story(session, &output);
+        check_story(
+            session,
+            &output,
+            SmallestRun::of_watch(&output.text, smallest.unwrap_or_default()),
+        );
     }
     if let Some(run) = in_lab {
         check_lab(session, &run, &output);

@@ -19,7 +19,7 @@ pub enum Rule {
     PrintedCommandsWork,
     /// A single run, a sweep, `watch`, the report and the index agree on the result.
     CommandsAgree,
-    /// Story, replay and diagram include the violation, and truncation never hides the deciding field.
+    /// Story, replay and diagram include the violation, and keep the order of events. Truncation never hides the deciding field.
     EvidenceContainsTheViolation,
     /// Quotes are exact, and each count matches its label.
     QuotesAndCountsAreExact,
@@ -133,17 +133,46 @@ fn is_within(moment: f64, from: f64, to: f64) -> bool {
     (from - 0.001..=to + 0.001).contains(&moment)
 }
 
+/// What a command says about a smallest run, besides its story.
+pub struct SmallestRun<'a> {
+    /// Starts with the number of operations.
+    size: &'a str,
+    scenario: String,
+    explanation: String,
+}
+
+impl SmallestRun<'_> {
+    pub fn of_shrink(text: &str) -> SmallestRun<'_> {
+        SmallestRun {
+            size: text.split_once("\n  -> ").unwrap_or_default().1,
+            scenario: section(text, "The scenario"),
+            explanation: explanation(text).concat(),
+        }
+    }
+
+    /// `watch` shows the `scenario` only on its page.
+    pub fn of_watch<'a>(text: &'a str, scenario: &str) -> SmallestRun<'a> {
+        let size = text.rsplit_once(" shrinks to ").unwrap_or_default().1;
+        let evidence = text.rsplit_once("\nWhat happens\n").unwrap_or_default().1;
+        let explanation = evidence.split("\n\n").nth(1).unwrap_or_default().to_owned();
+        SmallestRun { size, scenario: scenario.to_owned(), explanation }
+    }
+}
+
+/// The indented lines after the last occurrence of a heading.
+fn section(text: &str, heading: &str) -> String {
+    let rest = text.rsplit_once(&format!("\n{heading}\n")).unwrap_or_default().1;
+    let lines = rest.lines().take_while(|line| line.is_empty() || line.starts_with(' '));
+    lines.collect::<Vec<_>>().join("\n")
+}
+
 /// Checks the report of a smallest run: its size, its story and its scenario.
-pub fn check_story(session: &mut Session, output: &Output) {
+pub fn check_story(session: &mut Session, output: &Output, smallest: SmallestRun) {
     let subject = session.case.subject;
-    let section = |heading: &str| {
-        let rest = output.text.split_once(&format!("\n{heading}\n")).unwrap_or_default().1;
-        let lines = rest.lines().take_while(|line| line.is_empty() || line.starts_with(' '));
-        lines.collect::<Vec<_>>().join("\n")
-    };
-    let (story, scenario) = (section("What happens"), section("The scenario"));
+    let SmallestRun { size, scenario, explanation } = smallest;
+    let story = section(&output.text, "What happens");
     session.check(NoPanicNoSilence, !scenario.is_empty(), output, "it shows no scenario");
-    let size = output.text.split_once("\n  -> ").and_then(|(_, size)| size.split(' ').next());
+    let size = size.split(' ').next();
     let is_counted = size == Some(&scenario.matches(" op = ").count().to_string());
     session.check(QuotesAndCountsAreExact, is_counted, output, "it miscounts the operations");
     if matches!(subject.bug, Bug::Storms | Bug::PanicsInInit) {
@@ -151,7 +180,7 @@ pub fn check_story(session: &mut Session, output: &Output) {
     }
     let has_log = story.contains(BUG_LOG) || matches!(subject.bug, Bug::EarlierStage(_));
     session.check(EvidenceContainsTheViolation, has_log, output, "the story omits the node's log");
-    let account = [story.clone(), explanation(&output.text).concat()];
+    let account = [story.clone(), explanation];
     for words in subject.evidence {
         let is_shown = account[usize::from(subject.bug == Bug::CorruptsLongLists)].contains(words);
         session.check(EvidenceContainsTheViolation, is_shown, output, &format!("it hides {words}"));

@@ -13,6 +13,7 @@ crate::tests![
     the_commands_agree_on_a_stage_that_fails_only_a_race,
     the_commands_agree_on_a_stage_that_fails_only_a_checkpoint,
     the_commands_agree_on_a_stage_that_fails_only_a_rule_test,
+    a_recorded_cause_replaces_the_likely_causes,
     no_command_says_meets_if_added_flags_turn_checks_off,
     deleting_the_rule_tests_also_turns_off_the_checkpoints,
     a_chapters_watch_command_gives_the_stage_its_challenge,
@@ -35,15 +36,19 @@ struct Answers {
 impl Answers {
     /// Runs each command in a workspace of its own, after `prepare` has changed it.
     fn after(prepare: fn(&Path)) -> Answers {
-        let watch = Watch::of(prepared(launcher(SERVER, "--challenge my-stage --draw"), prepare));
+        Answers::about(SERVER, prepare)
+    }
+
+    fn about(server: &str, prepare: fn(&Path)) -> Answers {
+        let watch = Watch::of(prepared(launcher(server, "--challenge my-stage --draw"), prepare));
         watch.wait_for_end_of_round();
 
-        let test = prepared(in_workspace(SERVER, ""), prepare).with(|command, folder| {
-            fs::write(folder.join("built"), SERVER).expect("a file");
+        let test = prepared(in_workspace(server, ""), prepare).with(|command, folder| {
+            fs::write(folder.join("built"), server).expect("a file");
             *command = assess(folder);
             command
         });
-        Answers { watch: watch.end().stdout, test: test.run(), progress: progress(SERVER, prepare) }
+        Answers { watch: watch.end().stdout, test: test.run(), progress: progress(server, prepare) }
     }
 
     #[track_caller]
@@ -84,7 +89,8 @@ fn append(path: &Path, text: &str) {
 }
 
 fn add_checkpoint_with_partition(folder: &Path) {
-    let scenario = "# A value crosses a cut.\nworkload = 'broadcast'\nnode-count = 2\nsteps = [\
+    let scenario = "# A value crosses a cut. Likely causes of a miss: no retry.\n\
+                    workload = 'broadcast'\nnode-count = 2\nsteps = [\
                     { at = 0, partition = 'n0 | n1' }, \
                     { at = 0, node = 'n0', op = 'broadcast', value = 0 }]";
     append(&folder.join("workbench/checkpoints/small/1-a-cut.toml"), scenario);
@@ -137,13 +143,31 @@ fn the_commands_agree_on_a_stage_that_fails_only_a_checkpoint() {
         "make simulate MODULE=my-stage SCENARIO=workbench/checkpoints/small/1-a-cut.toml SEED=";
     for output in [&answers.watch, &answers.test.stdout] {
         assert_says(output, "Checkpoint 1 of 1 (a cut) is not reached.");
-        assert_says(output, "A value crosses a cut.");
+        assert_says(output, "A value crosses a cut. Likely causes of a miss: no retry.");
         assert_says(output, command);
-        assert_says(output, &command.replace("simulate", "shrink"));
     }
+    assert_says(&answers.test.stdout, &command.replace("simulate", "shrink"));
     assert_eq!(answers.test.code, Some(1));
     assert_says(&answers.progress, "small my-stage misses a checkpoint: a cut");
     assert_says(&answers.progress, command);
+}
+
+fn a_recorded_cause_replaces_the_likely_causes() {
+    let add_checkpoint_with_write = |folder: &Path| {
+        let scenario = "# Likely causes of a miss: none.\nworkload = 'g-counter'\nnode-count = 1\n\
+                        steps = [{ at = 0, node = 'n0', op = 'add', value = 1 }]";
+        append(&folder.join("workbench/checkpoints/small/1-a-sum.toml"), scenario);
+    };
+    for (answers, cause) in [
+        (Answers::about("panics", add_checkpoint_with_partition), "no way to n1"),
+        (Answers::about("counts-in-lin-kv", add_checkpoint_with_partition), "Its reply:"),
+        (Answers::after(add_checkpoint_with_write), "unknown type `add`"),
+    ] {
+        for output in [&answers.watch, &answers.test.stdout] {
+            assert_says(output, cause);
+            assert!(!output.contains("Likely"), "{output}");
+        }
+    }
 }
 
 fn the_commands_agree_on_a_stage_that_fails_only_a_rule_test() {
@@ -151,7 +175,8 @@ fn the_commands_agree_on_a_stage_that_fails_only_a_rule_test() {
         Answers::after(|folder| write_rule_tests(folder, "echo Broken: a rule; exit 101"));
     answers.assert_no_command_says_meets();
     for output in [&answers.watch, &answers.test.stdout] {
-        assert_says(output, "but a rule test fails. Broken: a rule");
+        assert_says(output, "but a rule test fails.");
+        assert_says(output, "Broken: a rule");
     }
     assert_eq!(answers.test.code, Some(1));
     assert_says(&answers.progress, "small my-stage fails its rule tests");

@@ -40,6 +40,7 @@ pub fn simulate(name: &str) -> ExitCode {
         "forwards" => workbench::simulate::<Server<Forwards>>(),
         "panics" => workbench::simulate::<Server<Panics>>(),
         "garbles" => workbench::simulate::<Server<Garbles>>(),
+        "stalls" => workbench::simulate::<Server<Stalls>>(),
         "prints" => workbench::simulate::<Server<Prints>>(),
         "broadcast-3c" => workbench::simulate::<broadcast_3c::Server>(),
         "storms" => workbench::simulate::<Storms>(),
@@ -90,6 +91,17 @@ enum Response {
 /// A way to forward a value to a peer.
 trait Peers: Default + Send + Sync + 'static {
     fn forward(&self, node: &Node, peer: &str, request: Request);
+}
+
+#[derive(Default)]
+struct Stalls;
+
+impl Peers for Stalls {
+    fn forward(&self, _node: &Node, _peer: &str, _request: Request) {
+        loop {
+            thread::park();
+        }
+    }
 }
 
 #[derive(Default)]

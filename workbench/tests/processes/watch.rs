@@ -8,9 +8,11 @@ use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::thread;
 
 use rustix::process::Signal;
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
+use rustix::termios::{Winsize, tcsetwinsize};
 use serde_json::Value as Json;
 
 use crate::command;
@@ -27,6 +29,10 @@ crate::tests![
     a_failing_sweep_also_shows_a_broken_rule,
     valid_runs_that_may_mislead_say_so,
     a_storm_is_reported_at_once,
+    a_stall_is_shown_once_and_not_run_again,
+    a_failure_ends_with_its_clues_and_its_hints,
+    a_failing_round_does_not_run_every_seed,
+    a_terminal_shows_a_failure_and_its_fix_on_clear_screens,
     a_server_may_print,
     a_simulation_that_does_not_finish_is_reported,
     a_run_without_a_verdict_says_why,
@@ -47,6 +53,7 @@ case $source in
     broken) echo 'error: my-stage/src/lib.rs is broken' >&2; exit 101;;
     slow) sleep 100 & echo $! >>sleep.pids; wait;;
 esac
+[ -f warnings ] && cat warnings >&2
 echo $source >built
 ";
 
@@ -77,7 +84,7 @@ pub fn in_workspace(source: &str, arguments: &str) -> Launcher {
     Launcher::of("good").without_program().with(|command, folder| {
         let this = this_program();
         let simulate = format!(
-            "#!/bin/sh\n{RUN_AS_SIMULATION}=$(cat built) exec '{}' \"$@\"\n",
+            "#!/bin/sh\necho $1 >>commands\n{RUN_AS_SIMULATION}=$(cat built) exec '{}' \"$@\"\n",
             this.display()
         );
         for path in ["my-stage/src", "common/src", "workbench"] {
@@ -226,10 +233,7 @@ fn every_save_is_built_and_swept_and_shown() {
     let watch = Watch::start("silent");
     let state = watch.wait_for("invalid");
     let headline = state["headline"].as_str().expect("a headline");
-    assert!(
-        headline.starts_with("10 of 10 runs are not valid; the first is seed 1. Built in "),
-        "{headline}"
-    );
+    assert!(headline.contains(" not valid; the first is seed 1."), "{headline}");
     assert_eq!(state["text"], Json::Null, "the report says it");
     let invalid = watch.get("/report?1");
     assert!(invalid.contains("<title>Invalid: broadcast, seed 1</title>"), "{}", &invalid[..500]);
@@ -261,11 +265,8 @@ fn every_save_is_built_and_swept_and_shown() {
         "{}",
         finished.stdout
     );
-    let (explained, _) =
-        finished.stdout.split_once("  10 of 10 runs are not valid; ").expect("a count");
-    for words in ["\nWhy value 0 was lost\n", " test --scenario target/watch/my-stage.toml\n"] {
-        assert!(explained.contains(words), "{words}: {explained}");
-    }
+    let command = " test --scenario target/watch/my-stage.toml\n";
+    assert_in_order(&finished.stdout, &["\nWhy value 0 was lost\n", " not valid; ", command]);
     assert!(
         finished.folder.path().join("target/watch/my-stage.toml").exists(),
         "it outlasts the fix"
@@ -316,7 +317,7 @@ fn the_first_missed_checkpoint_is_explained_and_fails_the_challenge() {
     let watch = Watch::of(launcher);
     let state = watch.wait_for("invalid");
     let headline = state["headline"].as_str().expect("a headline");
-    assert!(headline.starts_with("Checkpoint 2 of 3 (a peer) is not reached. "), "{headline}");
+    assert!(headline.starts_with("Checkpoint 2 of 3 (a peer) is not reached."), "{headline}");
     assert!(watch.get("/report?1").contains("2-a-peer.toml"));
 
     watch.save("broken");
@@ -325,18 +326,101 @@ fn the_first_missed_checkpoint_is_explained_and_fails_the_challenge() {
     assert_eq!(watch.wait_for("invalid")["next"], Json::Null);
     let stdout = watch.end().stdout;
     assert!(!stdout.contains("meets"), "{stdout}");
-    let mut rest = stdout.as_str();
-    for words in [
+    let parts = [
         "Checkpoint 1 of 3 (one node) is reached.",
-        "2 nodes need the value.",
+        "broadcast 0 at n0: ok",
         "Why value 0 was lost",
+        "2 nodes need the value.",
         "make simulate MODULE=my-stage SCENARIO=workbench/checkpoints/small/2-a-peer.toml SEED=",
         "Checkpoint 2 of 3 (a peer) is reached.",
         "Checkpoint 3 of 3 (a cut) is not reached.",
-        "No run of the sweep fails, but the challenge also needs this checkpoint.",
-    ] {
-        (_, rest) = rest.split_once(words).unwrap_or_else(|| panic!("{words}: {stdout}"));
+    ];
+    assert_in_order(&stdout, &parts);
+    assert_eq!(state["clues"], "2 nodes need the value.");
+}
+
+#[track_caller]
+fn assert_in_order(text: &str, parts: &[&str]) {
+    let mut rest = text;
+    for words in parts {
+        (_, rest) = rest.split_once(words).unwrap_or_else(|| panic!("{words}: {text}"));
     }
+}
+
+fn a_failure_ends_with_its_clues_and_its_hints() {
+    let warning = "warning: unused `Future`\n --> my-stage/src/lib.rs:7:9\n7 | deliver(value);";
+    let watch =
+        Watch::of(launcher("silent", "--challenge my-stage --draw").with(|command, folder| {
+            fs::create_dir(folder.join("book")).expect("a folder");
+            fs::write(folder.join("book/course.toml"), "small = {}\n").expect("a file");
+            fs::write(folder.join("warnings"), warning).expect("a file");
+            command
+        }));
+    let state = watch.wait_for("invalid");
+    assert_eq!(state["clues"], warning);
+    assert_eq!(state["hints"], "book/src/small.md#your-turn");
+
+    let help = format!("\nHints: book/src/small.md#your-turn  Page: http://{}\n", watch.address);
+    let stdout = watch.end().stdout;
+    let (_, screen) = stdout.split_once("What happens\n").expect("a story");
+    let parts = [
+        "Why value 0 was lost",
+        "\nwarning: my-stage/src/lib.rs:7:9: unused `Future`\n",
+        "\nThe smallest run is invalid: 1 of 1 value was lost.\n",
+    ];
+    assert_in_order(screen, &parts);
+    assert!(screen.ends_with(&help) && screen.lines().count() < 24, "{screen}");
+}
+
+fn a_failing_round_does_not_run_every_seed() {
+    let watch = "watch my-stage --simulate ./simulate-my-stage --port 0 --seeds 1000000000";
+    let watch = Watch::of(in_workspace("silent", &format!("{watch} {FLAGS}")));
+    watch.wait_for("invalid");
+    assert_in_order(&watch.end().stdout, &["the first is seed 1. Skipped "]);
+}
+
+fn a_stall_is_shown_once_and_not_run_again() {
+    let watch = Watch::start("stalls");
+    let state = watch.wait_for("invalid");
+    assert_in_order(state["text"].as_str().expect("the error"), &["infinite loop"]);
+    assert_eq!(fs::read_to_string(watch.folder.join("commands")).expect("a file"), "outcomes\n");
+    let stdout = watch.end().stdout;
+    assert_eq!(stdout.matches("hardly anything happened").count(), 1, "{stdout}");
+}
+
+/// The user's end and the program's end of a new terminal.
+fn open_terminal() -> (File, File) {
+    let user = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).expect("a terminal");
+    grantpt(&user).and_then(|()| unlockpt(&user)).expect("a terminal of ours");
+    let path = ptsname(&user, vec![]).expect("its path").into_string().expect("a path");
+    (user.into(), File::options().read(true).write(true).open(path).expect("its other end"))
+}
+
+fn a_terminal_shows_a_failure_and_its_fix_on_clear_screens() {
+    let (mut display, terminal) = open_terminal();
+    let size = Winsize { ws_row: 24, ws_col: 80, ws_xpixel: 0, ws_ypixel: 0 };
+    tcsetwinsize(&terminal, size).expect("a size");
+    let printed = thread::spawn(move || {
+        let mut text = String::new();
+        // Linux reports the end of a terminal's output as an error.
+        let _ = display.read_to_string(&mut text);
+        text
+    });
+    let watch =
+        Watch::of(launcher("silent", FLAGS).with(|command, _| {
+            command.stdout(terminal).env("TERM", "xterm").env_remove("NO_COLOR")
+        }));
+    watch.wait_for("invalid");
+    watch.save("forwards");
+    watch.wait_for("valid");
+    watch.end();
+
+    let printed = printed.join().expect("the output");
+    let screens: Vec<&str> = printed.split("\x1b[H").collect();
+    let [_, failure, fix] = screens[..] else { panic!("{screens:?}") };
+    let [red, green] = ["\x1b[31m", "\x1b[32m"];
+    assert_in_order(failure, &["What happens", red, " not valid; ", &"\r\n".repeat(24)]);
+    assert_in_order(fix, &[green, "All runs are valid"]);
 }
 
 pub fn write_rule_tests(folder: &Path, script: &str) {
@@ -373,21 +457,18 @@ fn a_failing_sweep_also_shows_a_broken_rule() {
             command
         }));
     let state = watch.wait_for("invalid");
-    assert!(state["headline"].as_str().expect("a headline").contains("A rule test fails too"));
+    assert_eq!(state["clues"], "Broken: a rule");
     let stdout = watch.end().stdout;
     let (_, after_run) = stdout.split_once("Why value 0 was lost").expect("a run");
     assert!(after_run.contains("\nBroken: a rule\n"), "{stdout}");
 }
 
 fn enter_continues_to_the_next_challenge() {
-    let keyboard = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).expect("a terminal");
-    grantpt(&keyboard).and_then(|()| unlockpt(&keyboard)).expect("a terminal of ours");
-    let path = ptsname(&keyboard, vec![]).expect("its path").into_string().expect("a path");
-    let terminal = File::open(path).expect("its other end");
+    let (mut keyboard, terminal) = open_terminal();
     let launcher = launcher("forwards", "--challenge my-stage --draw");
     let mut watch = Watch::of(launcher.with(|command, _| command.stdin(terminal)));
     watch.running.wait_for("To continue to large with this server, press Enter, or the button");
-    File::from(keyboard).write_all(b"\n").expect("a key");
+    keyboard.write_all(b"\n").expect("a key");
     let is_next = || (watch.state()["title"] == "my-stage under large").then_some(());
     wait_until("the next challenge", is_next);
     watch.end();
@@ -461,11 +542,11 @@ fn a_run_without_a_verdict_says_why() {
     let state = watch.wait_for("invalid");
     let stdout = watch.end().stdout;
     let headline = state["headline"].as_str().expect("a headline");
-    assert!(headline.starts_with("10 of 10 runs are not valid; "), "{headline}");
-    let why = "\nn0 did not answer with topology_ok: its type should be \"topology_ok\" and is ";
-    for words in ["\na node failed: ", "\nThe scenario\n", why, "\nNo verdict. The seed was 1.\n"] {
-        assert!(stdout.contains(words), "{words}: {stdout}");
-    }
+    assert!(headline.contains(" not valid; "), "{headline}");
+    let (_, screen) = stdout.split_once("To reproduce it: ").expect("a first verdict");
+    let why = "n0 did not answer with topology_ok";
+    assert_in_order(screen, &[why, "\nThe smallest run has no verdict"]);
+    assert_eq!(screen.matches(why).count(), 1, "{screen}");
     assert!(!stdout.contains("shrinking, at most"), "{stdout}");
 }
 

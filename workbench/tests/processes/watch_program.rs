@@ -77,9 +77,8 @@ fn assert_contains(text: &Json, words: &str) {
 fn a_failing_program_is_shrunk_and_its_fix_is_noticed() {
     let watch = start(WRONG, SHORT);
     let state = watch.wait_for("invalid");
-    assert_contains(&state["headline"], " is invalid: ");
+    assert_contains(&state["headline"], "Not valid: ");
     assert_eq!(state["has_lab"], false);
-    assert_contains(&state["headline"], "2 of 2 runs");
     let smallest = state["smallest"].as_str().expect("a scenario");
     assert_eq!(smallest.matches("op = ").count(), 1, "{smallest}");
     assert!(watch.get("/report").contains("wrong"));
@@ -114,7 +113,7 @@ fn a_crash_is_shown_at_once_and_then_shrunk() {
     assert_eq!(smallest.matches("op = ").count(), 3, "{smallest}");
     assert!(watch.get("/report").contains("err 40"));
     let stdout = watch.end().stdout;
-    let (before_shrinking, _) = stdout.split_once("Shrunk in").expect("a shrunk run");
+    let (before_shrinking, _) = stdout.split_once("What happens").expect("a shrunk run");
     assert!(before_shrinking.contains("err 40"), "{stdout}");
 }
 
@@ -170,7 +169,7 @@ fn ctrl_c_shows_the_smallest_run_so_far() {
     wait_until("the second round of shrinking", is_in_round_two);
     let stdout = watch.end().stdout;
     assert!(
-        stdout.contains("The search was cut short") && stdout.contains("The scenario"),
+        stdout.contains("What happens") && stdout.contains("To shrink it further: "),
         "{stdout}"
     );
 }

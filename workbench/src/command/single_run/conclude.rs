@@ -8,8 +8,10 @@ use runner::console::{self, Console};
 use world::checker::Verdict;
 use world::error::Error;
 use world::text::wrap;
-use world::workload::Results;
+use world::workload::{Explanation, Results};
 
+use crate::assessment::Diagnosis;
+use crate::command::subprocess::updates::{self, Update};
 pub use crate::compat::conclude_run as conclude;
 use crate::options::Options;
 use crate::options::plan_source::PlanSource;
@@ -36,14 +38,20 @@ pub(crate) fn conclude_with(
     // Even without a verdict, write the step-by-step story of the failure. This must happen now, because the story
     // needs the nodes' log lines and disk accesses, which are only in memory.
     let Some(results) = &run.results else {
+        send_diagnosis(run, &Explanation::default())?;
         store_story(run, store)?;
         return Ok(String::new());
     };
 
     let explanation = console.patiently("explaining the results", || run.explain())?;
+    send_diagnosis(run, &explanation)?;
     run.write_results(&explanation, store)?;
 
     let page = draw_page(store, console, "run", || render(run, &explanation, store));
+    if updates::are_requested() {
+        // Nobody would see the summary, and its rows take another pass over the journal.
+        return Ok(String::new());
+    }
     let link = page.map(|page| console::link(&page, console.terminal().has_stdout));
     Ok(render_summary_with(
         &run.info,
@@ -54,6 +62,15 @@ pub(crate) fn conclude_with(
         link.as_deref(),
         style(results.verdict),
     ))
+}
+
+/// Tells the command that has started this one why the run isn't valid, if it has asked.
+fn send_diagnosis(run: &FinishedRun, explanation: &Explanation) -> Result<(), Error> {
+    if !updates::are_requested() || run.info.outcome == RunOutcome::Valid {
+        return Ok(());
+    }
+    let diagnosis = Diagnosis::of(run, explanation);
+    console::print(&Update::Diagnosed(diagnosis).line())
 }
 
 /// Judges the stored run at `path` again, and rewrites its files. Returns the results and the summary to print.

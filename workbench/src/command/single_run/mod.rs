@@ -34,7 +34,6 @@ use crate::output::run_info::RunOutcome;
 use crate::output::stricter::race_note;
 use crate::output::tolerated;
 use crate::report::index::update_index;
-use crate::report::story::store_story;
 use crate::run::rejections::Rejections;
 use crate::run::{FinishedRun, KeptJournal, untried_restarts};
 use crate::shrink::FailureKind;
@@ -255,10 +254,7 @@ impl EndedRun {
 
     fn conclude_without_verdict(&self, run: &FinishedRun, error: &Error) -> Result<RunExit, Error> {
         let EndedRun { options, seed, store, console, .. } = self;
-        run.write_record_with(PlanSource::of(options), store)?;
-        // The report's list of events needs data that is only in memory, so write that list to `story.txt` now.
-        // `print_what_is_left` then renders the report from the stored files.
-        store_story(run, store)?;
+        conclude_with(run, PlanSource::of(options), store, console)?;
         print_what_is_left(store, error, options, console);
 
         // A node that can't read a reply may retry at once, and so cause a storm.

@@ -15,6 +15,7 @@ use crate::command::shrinking::{Shrinking, SmallestSimulation, store_scenario};
 use crate::command::single_run::print_race_note;
 use crate::command::single_run::series::NoTestCount;
 use crate::command::status_line::StatusLine;
+use crate::command::subprocess::updates::{self, SearchResult, Update};
 use crate::command::sweep::check_determinism;
 use crate::options::Options;
 use crate::shrink::{Effort, FailureKind, MAX_RUNS};
@@ -63,12 +64,19 @@ impl ShrinkArguments {
         print_race_note(&introduction);
         for warning in warnings(program, &check_determinism(program, options, seed, &mut interrupt))
         {
-            stdout.print(&format!("{}\n", wrap("", "", &warning)))?;
+            let warning = wrap("", "", &warning);
+            stdout.print(&format!("{warning}\n"))?;
+            if updates::are_requested() {
+                stdout.print(&Update::Warned(warning).line())?;
+            }
         }
         let start = Instant::now();
         let shrinking = Shrinking::of_simulation(program, options, seed, Effort::Full)?;
         let SmallestSimulation { shrunk, is_quick } = shrinking.finish(&mut interrupt)?;
         let seconds = start.elapsed().as_secs_f64();
+        if updates::are_requested() {
+            stdout.print(&Update::Shrunk(SearchResult::of(&shrunk, None)).line())?;
+        }
 
         let (program, typed, found) = (program.clone(), options.clone(), shrunk.clone());
         let described = interrupt.wrap_up(is_quick, move || {

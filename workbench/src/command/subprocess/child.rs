@@ -42,24 +42,25 @@ pub async fn run(command: &mut Command) -> Result<Finished, Error> {
 
 /// Like [`run`], and writes `input` to the program's stdin.
 pub async fn run_with_input(command: &mut Command, input: &[u8]) -> Result<Finished, Error> {
-    run_observed(command, input, |_| {}, pending()).await
+    let mut stdout = String::new();
+    let keep = |line: &str| stdout.extend([line, "\n"]);
+    let finished = run_observed(command, input, keep, |_| {}, pending()).await?;
+    Ok(Finished { stdout, ..finished })
 }
 
-/// Like [`run_with_input`], but passes each line of stderr to `on_stderr`. Sends SIGINT when `interrupt` completes.
+/// Like [`run_with_input`], but passes each line to `on_stdout` or `on_stderr`. Sends SIGINT when `interrupt` completes.
 pub async fn run_observed(
     command: &mut Command,
     input: &[u8],
+    mut on_stdout: impl FnMut(&str),
     mut on_stderr: impl FnMut(&str),
     interrupt: impl Future<Output = ()>,
 ) -> Result<Finished, Error> {
-    let mut stdout = String::new();
     let mut on_stdout = |line: &str| {
-        stdout.extend([line, "\n"]);
+        on_stdout(line);
         ControlFlow::Continue(())
     };
-    let finished =
-        communicate(command, input, &mut on_stdout, &mut on_stderr, pin!(interrupt)).await?;
-    Ok(Finished { stdout, ..finished })
+    communicate(command, input, &mut on_stdout, &mut on_stderr, pin!(interrupt)).await
 }
 
 /// Like [`run`], and passes each line of stdout to `each`. If `each` returns `Break`, the program is killed.

@@ -4,3 +4,4 @@ pub mod browser;
 pub(super) mod child;
 pub(super) mod runtime;
 pub(super) mod stage_program;
+pub mod updates;

@@ -1,8 +1,8 @@
 //! Builds and runs a stage's `simulate` example, for `compare` and for assessments.
 
-use std::io;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
+use std::{fs, io, process};
 
 use runner::console::Terminal;
 use tokio::process::Command;
@@ -13,7 +13,8 @@ use world::error::{Error, WRONG_ARGUMENTS};
 use world::text::quoted;
 
 use super::child::{self, Finished};
-use crate::assessment::{RuleTests, SweepEnd, Tester};
+use super::updates::{self, Update};
+use crate::assessment::{Diagnosis, RuleTests, SweepEnd, Tester};
 use crate::output::seed_outcome::SeedOutcome;
 
 /// Cargo's default folder for built examples.
@@ -116,6 +117,18 @@ impl Tester for StageProgram {
         let lines = stderr.strip_prefix(&built.stderr).unwrap_or(&stderr).split_inclusive('\n');
         let text = lines.filter(|line| !line.contains("test failed, to rerun")).collect();
         Ok(if status.success() { RuleTests::Succeeded(text) } else { RuleTests::Failed(text) })
+    }
+
+    async fn diagnose(&self, flags: &[String], seed: u64) -> Option<Diagnosis> {
+        // The run is stored only briefly, and not among the user's runs.
+        let store = self.simulate.with_file_name(format!("diagnosis-{}", process::id()));
+        let mut command = self.command("test", &from_seed(flags, seed));
+        let finished = child::run(updates::request(&mut command).arg("--store").arg(&store)).await;
+        let _ = fs::remove_dir_all(store);
+        match finished.ok()?.stdout.lines().find_map(Update::read)? {
+            Update::Diagnosed(diagnosis) => Some(diagnosis),
+            Update::Warned(_) | Update::Shrunk(_) => None,
+        }
     }
 
     fn test_command(&self, flags: &[&str]) -> String {

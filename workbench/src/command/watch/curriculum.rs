@@ -16,6 +16,8 @@ pub struct Curriculum(pub Assignment);
 pub struct RoundSetup {
     pub requirements: Requirements,
     pub next: Option<NextChallenge>,
+    /// Where the hints of the challenge's chapter are, if it is part of the course.
+    pub hints: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,14 +38,15 @@ impl Curriculum {
     pub fn setup(&self) -> Result<RoundSetup, Error> {
         let requirements = self.0.requirements()?;
         let Some(listed) = &requirements.listed else {
-            return Ok(RoundSetup { requirements, next: None });
+            return Ok(RoundSetup { requirements, next: None, hints: None });
         };
         let catalogue = Catalogue::open()?;
         let course = catalogue.course()?;
         let challenges = catalogue.challenges()?;
         let current = challenges.iter().find(|challenge| challenge.name == *listed);
         let next = current.and_then(|current| self.next(current, &course, &challenges));
-        Ok(RoundSetup { requirements, next })
+        let hints = course.step(listed).map(|step| format!("{}#your-turn", step.chapter));
+        Ok(RoundSetup { requirements, next, hints })
     }
 
     /// The challenge after `met`. A stage follows the course. A program, or a challenge outside the course, continues

@@ -6,8 +6,11 @@
 mod arguments;
 mod authors;
 mod changes;
+mod compiler_warnings;
 mod curriculum;
 mod enter;
+mod example;
+mod failed_round;
 mod interruption;
 mod lab;
 mod page;
@@ -16,8 +19,11 @@ mod round;
 mod round_outcome;
 mod rounds;
 mod run_flags;
+mod screen;
 mod subject;
 mod watched_paths;
 
 pub use self::arguments::WatchArguments;
+#[doc(hidden)]
+pub use self::example::first_screen;
 pub use self::round_outcome::{Took, not_valid};

@@ -5,18 +5,19 @@ use std::time::Duration;
 use serde::Serialize;
 use world::text::counted;
 
+use super::failed_round::{FailedRound, Part};
+
 /// A round's result so far, ready to display.
 #[derive(Debug, Clone)]
 pub struct RoundOutcome {
     pub kind: RoundKind,
     pub headline: String,
-    /// The details, such as compiler output, a description of the smallest failing run, or statistics on messages and
-    /// latency. The text may contain colour codes.
+    /// The details, such as compiler errors, or statistics on messages and latency. The text may contain colour codes.
     pub text: String,
+    /// Why the round has failed. This replaces `text`, and the terminal has already shown it.
+    pub failure: Option<FailedRound>,
     /// The HTML report of the run to show, if there is one.
     pub report: Option<Vec<u8>>,
-    /// The scenario of the smallest failing run. `None` unless this outcome shows that run.
-    pub smallest: Option<String>,
     /// The name of the next challenge, if the user can move on to it.
     pub next: Option<String>,
     /// Whether the operating system failed to start the program. If so, retrying the round may succeed.
@@ -50,15 +51,19 @@ pub trait Observer {
     /// There is a new result for the web page, although the round is not over yet.
     fn found(&self, outcome: &RoundOutcome);
 
-    /// A failure has been shrunk, if possible, and described. Both the web page and the terminal show `outcome`.
-    fn explained(&self, outcome: &RoundOutcome);
+    /// One more `part` of a failure is known. Both the web page and the terminal show it.
+    fn explained(&self, failed: &FailedRound, part: Part);
 }
 
 /// The headline for a sweep with failures, such as `2 of 50 runs are not valid; the first is seed 7.`
-pub fn not_valid(failed: usize, seeds: u64, first: u64, took: Took) -> String {
+pub fn count_failures(failed: u64, judged: u64, first: u64) -> String {
     let are = if failed == 1 { "is" } else { "are" };
-    let runs = counted(seeds, "run");
-    format!("{failed} of {runs} {are} not valid; the first is seed {first}. {took}")
+    format!("{failed} of {} {are} not valid; the first is seed {first}.", counted(judged, "run"))
+}
+
+/// Counts a sweep's failures, and says how long its round took.
+pub fn not_valid(failed: usize, seeds: u64, first: u64, took: Took) -> String {
+    format!("{} {took}", count_failures(failed as u64, seeds, first))
 }
 
 impl RoundOutcome {
@@ -71,12 +76,10 @@ impl RoundOutcome {
         RoundOutcome::of(RoundKind::Valid, "", String::new())
     }
 
-    /// Removes text that the terminal has already shown. The web page needs it only if there is no report to show.
-    pub fn already_shown(mut self) -> RoundOutcome {
-        if self.report.is_some() {
-            self.text.clear();
-        }
-        self
+    /// A failure without its report.
+    pub fn failed(failed: FailedRound) -> RoundOutcome {
+        let outcome = RoundOutcome::of(RoundKind::Invalid, &failed.headline, String::new());
+        RoundOutcome { failure: Some(failed), ..outcome }
     }
 
     /// An outcome without a report.
@@ -86,8 +89,8 @@ impl RoundOutcome {
             kind,
             headline,
             text,
+            failure: None,
             report: None,
-            smallest: None,
             next: None,
             may_be_transient: false,
         }

@@ -7,23 +7,24 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chrono::Local;
 use runner::console::{Terminal, print_stderr};
 use runner::run::ctrl_c::CtrlC;
 use tokio::sync::mpsc::Receiver;
 use tokio::time::sleep;
 use world::error::Error;
-use world::text::quoted;
+use world::text::{quoted, wrap};
 
 use super::authors::Change;
 use super::changes::{FileChanges, announcement};
 use super::curriculum::Curriculum;
 use super::enter::on_enter;
+use super::failed_round::{FailedRound, Part};
 use super::interruption::Interruption;
 use super::lab::Lab;
 use super::page::WatchPage;
 use super::round::Round;
 use super::round_outcome::{Observer, RoundKind, RoundOutcome};
+use super::screen::Screen;
 use super::subject::WatchSubject;
 use crate::assessment;
 use crate::command::exit::print;
@@ -54,6 +55,12 @@ struct Inputs {
     ctrl_c: CtrlC,
     changes: FileChanges,
     next_requests: Receiver<String>,
+}
+
+/// Where the rounds are shown.
+struct Outputs {
+    page: WatchPage,
+    screen: Screen,
 }
 
 enum Input {
@@ -103,11 +110,17 @@ impl Watch {
         options.without_effect().iter().for_each(|note| print_stderr(note));
 
         let mut inputs = Inputs { ctrl_c, changes, next_requests };
+        let screen = Screen { terminal: self.terminal, address: address.to_string() };
+        let outputs = Outputs { page, screen };
         loop {
-            match self.round_until_input(&curriculum, &page, &mut inputs).await? {
+            let input = self.round_until_input(&curriculum, &outputs, &mut inputs).await?;
+            if !matches!(input, Input::CtrlC) {
+                outputs.screen.clear()?;
+            }
+            match input {
                 Input::CtrlC => return Ok(0),
                 Input::Edit(file) if matches!(self.subject, WatchSubject::Program(_)) => {
-                    print_headline(&announcement(&file))?;
+                    outputs.screen.headline(None, &announcement(&file))?;
                 }
                 Input::Edit(_) => {}
                 Input::Next(challenge) => curriculum.continue_to(&challenge)?,
@@ -120,13 +133,13 @@ impl Watch {
     async fn round_until_input(
         &self,
         curriculum: &Curriculum,
-        page: &WatchPage,
+        outputs: &Outputs,
         inputs: &mut Inputs,
     ) -> Result<Input, Error> {
         let interruption = Interruption::default();
         let is_running = Cell::new(true);
         let mut round = pin!(async {
-            let ended = self.round_with_retries(curriculum, page, &interruption).await;
+            let ended = self.round_with_retries(curriculum, outputs, &interruption).await;
             is_running.set(false);
             ended
         });
@@ -156,16 +169,16 @@ impl Watch {
     async fn round_with_retries(
         &self,
         curriculum: &Curriculum,
-        page: &WatchPage,
+        outputs: &Outputs,
         interruption: &Interruption,
     ) -> Result<(), Error> {
         let (mut backoff, mut printed) = (FIRST_BACKOFF, None);
         loop {
-            let outcome = self.round(curriculum, page, interruption).await?;
-            page.found(&outcome);
-            page.end();
-            if printed.as_ref() != Some(&outcome.text) {
-                print_outcome(&outcome)?;
+            let outcome = self.round(curriculum, outputs, interruption).await?;
+            outputs.page.found(&outcome);
+            outputs.page.end();
+            if outcome.failure.is_none() && printed.as_ref() != Some(&outcome.text) {
+                outputs.screen.outcome(&outcome)?;
                 self.offer_next_challenge(&outcome);
             }
             if outcome.kind == RoundKind::Valid {
@@ -182,15 +195,15 @@ impl Watch {
     fn offer_next_challenge(&self, outcome: &RoundOutcome) {
         let Some(next) = &outcome.next else { return };
         let enter = if self.terminal.has_stdin { "Enter, or " } else { "" };
-        print_stderr(&format!(
-            "To continue to {next} with this server, press {enter}the button on the page."
-        ));
+        let offer =
+            format!("To continue to {next} with this server, press {enter}the button on the page.");
+        print_stderr(wrap("", "", &offer).trim_end());
     }
 
     async fn round(
         &self,
         curriculum: &Curriculum,
-        page: &WatchPage,
+        outputs: &Outputs,
         interruption: &Interruption,
     ) -> Result<RoundOutcome, Error> {
         let Watch { subject, lab, .. } = self;
@@ -200,8 +213,11 @@ impl Watch {
                 return Ok(RoundOutcome::broken("There is nothing to run.", format!("{error}\n")));
             }
         };
-        page.start_round(&subject.name(), setup.requirements.title.as_deref());
-        let observer = &Observers { page, lab: lab.as_deref(), progress: StatusLine::new() };
+        let Outputs { page, screen } = outputs;
+        let hints = setup.hints.as_deref();
+        page.start_round(&subject.name(), setup.requirements.title.as_deref(), hints);
+        let observer =
+            &Observers { page, screen, hints, lab: lab.as_deref(), progress: StatusLine::new() };
         let seeds = self.seeds(&setup.requirements.flags);
         Round { subject, setup, seeds, jobs: self.jobs, observer, interruption }.run().await
     }
@@ -222,6 +238,8 @@ async fn next_edit(changes: &mut FileChanges, is_running: &Cell<bool>) -> PathBu
 
 struct Observers<'a> {
     page: &'a WatchPage,
+    screen: &'a Screen,
+    hints: Option<&'a str>,
     lab: Option<&'a Lab>,
     progress: StatusLine,
 }
@@ -238,34 +256,24 @@ impl Observer for Observers<'_> {
         if let Some(lab) = self.lab
             && let Some(news) = lab.built(&challenge).await
         {
-            let _ = self.progress.suspend(|| print_headline(&news));
+            let _ = self.progress.suspend(|| self.screen.headline(None, &news));
         }
     }
 
     fn judged(&self, kind: RoundKind, headline: &str, details: &str) {
         self.page.judged(kind, headline);
         // Ignore a closed stdout here, because the end of the round reports that error.
-        let _ = self.progress.suspend(|| print_headline(headline).and_then(|()| print(details)));
+        let _ = self
+            .progress
+            .suspend(|| self.screen.headline(Some(kind), headline).and_then(|()| print(details)));
     }
 
     fn found(&self, outcome: &RoundOutcome) {
         self.page.found(outcome);
     }
 
-    fn explained(&self, outcome: &RoundOutcome) {
-        self.page.found(outcome);
-        let _ = self.progress.suspend(|| print_outcome(outcome));
+    fn explained(&self, failed: &FailedRound, part: Part) {
+        self.page.found(&RoundOutcome::failed(failed.clone()));
+        let _ = self.progress.suspend(|| self.screen.failure(failed, part, self.hints));
     }
-}
-
-fn print_outcome(RoundOutcome { headline, text, .. }: &RoundOutcome) -> Result<(), Error> {
-    print_headline(headline)?;
-    if !text.is_empty() {
-        print(&format!("\n{text}\n"))?;
-    }
-    Ok(())
-}
-
-fn print_headline(headline: &str) -> Result<(), Error> {
-    print(&format!("{}  {headline}\n", Local::now().format("%H:%M:%S")))
 }

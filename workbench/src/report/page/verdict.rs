@@ -46,7 +46,7 @@ impl VerdictWords {
 }
 
 /// One sentence for each problem, starting with the problem that made the run invalid.
-fn points(results: &Results) -> Vec<String> {
+pub(crate) fn points(results: &Results) -> Vec<String> {
     let stats = &results.stats;
     let mut points: Vec<String> = results.workload.failure().into_iter().collect();
     let targets =

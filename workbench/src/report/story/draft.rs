@@ -24,7 +24,7 @@ use super::final_requests::OmittedFinals;
 use super::fold::{FoldRules, Folding};
 use super::interruptions::Interruptions;
 use super::line::{Importance, Line, Rank, Style, row};
-use super::messages::{self, MAX_MESSAGES};
+use super::messages::{self, MAX_MESSAGES, NO_MESSAGES};
 use super::period::ShownPeriod;
 use super::{claims, exchanges, logs, operations, overload, reconfigurations};
 use crate::options::plan_source::PlanSource;
@@ -78,14 +78,48 @@ struct Draft {
     max_lines: usize,
 }
 
+const NO_DISK: &str = "and no node uses its disk";
+
+pub(crate) struct Story {
+    events: String,
+    /// Notes that start with `and`, about events that have no line or never happened.
+    remarks: Vec<String>,
+}
+
+impl Story {
+    pub fn text(self) -> String {
+        let remarks: String = self.remarks.iter().map(|text| row("", text)).collect();
+        self.events + &remarks
+    }
+
+    /// The story for a screen that shows only its end. What never happened is a clue, so that remark stays there.
+    pub fn with_omissions_first(self) -> String {
+        let mut before = String::new();
+        let mut after = String::new();
+        for remark in &self.remarks {
+            match remark.as_str() {
+                NO_MESSAGES | NO_DISK => after += &row("", remark),
+                _ => {
+                    before += &row("", &format!("not shown: {}", remark.trim_start_matches("and ")))
+                }
+            }
+        }
+        before + &self.events + &after
+    }
+}
+
 /// Tells the story of a run: a line for each event, in time order.
 pub fn story(message_window: &MessageWindow, history: &History) -> String {
+    tell(message_window, history).text()
+}
+
+pub(super) fn tell(message_window: &MessageWindow, history: &History) -> Story {
     let info = &message_window.info;
-    let Draft { lines, remarks, max_lines } = Source::new(message_window, history).best_draft();
+    let Draft { lines, mut remarks, max_lines } = Source::new(message_window, history).best_draft();
     let parts = abridge(&lines, max_lines, |line| line.importance >= Importance::Notable);
-    let mut story = String::new();
+    let mut events = String::new();
     for part in restore(parts, &lines, |line| line.importance == Importance::Essential) {
-        story += &match part {
+        events += &match part {
             Part::Line(line) => line.rows(),
             Part::Gap(count) => row("", &format!("… {}", counted(count, "more event"))),
         };
@@ -97,9 +131,10 @@ pub fn story(message_window: &MessageWindow, history: &History) -> String {
         && history
             .activity()
             .is_some_and(|all| observes_disks(all) && !all.iter().any(may_use_disk));
-    let no_disk = has_no_disk.then(|| "and no node uses its disk".to_owned());
-    story.extend(remarks.into_iter().chain(no_disk).map(|text| row("", &text)));
-    story
+    if has_no_disk {
+        remarks.push(NO_DISK.to_owned());
+    }
+    Story { events, remarks }
 }
 
 /// Checks an invalid run again, to recover its results. The lenient rules for scripted runs are tried first. If they

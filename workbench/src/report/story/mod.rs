@@ -36,4 +36,4 @@ mod stored;
 pub(crate) use activity::disk_notes;
 pub use draft::story;
 pub(crate) use interruptions::Interruptions;
-pub(crate) use stored::store_story;
+pub(crate) use stored::{is_small, store_story, story_of};

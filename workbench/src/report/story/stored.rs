@@ -7,7 +7,7 @@ use world::error::Error;
 use world::json::file::read_text;
 use world::time::Time;
 
-use super::draft::story;
+use super::draft::{Story, tell};
 use crate::output::run_info::RunOutcome;
 use crate::report::message_window::{MessageWindow, Window};
 use crate::report::violation::crash;
@@ -24,18 +24,27 @@ const MAX_MESSAGES: u64 = 20_000;
 ///
 /// Fails if the store cannot be read or written.
 pub(crate) fn store_story(run: &FinishedRun, store: &Store) -> Result<Option<String>, Error> {
-    let FinishedRun { info, history, .. } = run;
-    let operations = history.operations().len();
-    let is_small = operations <= MAX_OPERATIONS && info.traffic.all.messages <= MAX_MESSAGES;
+    let info = &run.info;
     // A run without a verdict gets a story only if a node crashed. After other errors, the journal may be incomplete.
-    if !is_small || info.outcome != RunOutcome::Invalid && crash(info).is_none() {
+    if !is_small(run) || info.outcome != RunOutcome::Invalid && crash(info).is_none() {
         return Ok(None);
     }
     if store.has(STORY) {
         return store.read(STORY, read_text).map(Some);
     }
-    let whole = Window { from: Time::ZERO, to: Time::MAX };
-    let story = story(&MessageWindow::of(run, whole, usize::MAX)?, history);
+    let story = story_of(run)?.text();
     store.write(STORY, |file| file.write_all(story.as_bytes()))?;
     Ok(Some(story))
+}
+
+/// Whether a story can show a useful part of the run.
+pub(crate) fn is_small(run: &FinishedRun) -> bool {
+    run.history.operations().len() <= MAX_OPERATIONS
+        && run.info.traffic.all.messages <= MAX_MESSAGES
+}
+
+/// The story of a whole run. Fails if its journal cannot be read.
+pub(crate) fn story_of(run: &FinishedRun) -> Result<Story, Error> {
+    let whole = Window { from: Time::ZERO, to: Time::MAX };
+    Ok(tell(&MessageWindow::of(run, whole, usize::MAX)?, &run.history))
 }

@@ -42,9 +42,15 @@ struct Shown {
     headline: String,
     /// The text to show if there is no report.
     text: Option<String>,
+    /// What may lead to the fix of a failure. It appears above the report.
+    clues: String,
+    /// The command that reproduces a failure.
+    command: Option<String>,
+    /// Where the hints of the challenge's chapter are.
+    hints: Option<String>,
     /// The `version` at which the report last changed, or `None` if there is no report.
     report_version: Option<u64>,
-    /// The scenario of the smallest failing run. `None` unless the report shows that run.
+    /// The scenario of the smallest failing run. `None` unless the page shows that run.
     smallest: Option<String>,
     /// The command that runs `smallest` without the lab.
     run_smallest: String,
@@ -82,12 +88,13 @@ impl WatchPage {
         Ok((page, receiver))
     }
 
-    pub fn start_round(&self, stage: &str, challenge: Option<&str>) {
+    pub fn start_round(&self, stage: &str, challenge: Option<&str>, hints: Option<&str>) {
         let mut shown = self.shown.lock();
         shown.title = match challenge {
             Some(challenge) if challenge != stage => format!("{stage} under {challenge}"),
             _ => stage.to_owned(),
         };
+        shown.hints = hints.map(str::to_owned);
         shown.is_stale = true;
         shown.next = None;
         // The previous smallest run may no longer fail with the new source.
@@ -112,11 +119,17 @@ impl WatchPage {
     }
 
     pub fn found(&self, outcome: &RoundOutcome) {
-        let RoundOutcome { kind, headline, text, report, smallest, next, .. } = outcome;
+        let RoundOutcome { kind, headline, text, failure, report, next, .. } = outcome;
         self.judged(*kind, headline);
         let mut shown = self.shown.lock();
-        shown.text = report.is_none().then(|| strip_str(text).to_string());
-        shown.smallest.clone_from(smallest);
+        let (text, clues, command) = match failure {
+            Some(failed) => (failed.evidence(), failed.clues_for_page(), failed.command.clone()),
+            None => (text.clone(), String::new(), None),
+        };
+        shown.text = report.is_none().then(|| strip_str(&text).to_string());
+        shown.clues = strip_str(clues.trim_end()).to_string();
+        shown.command = command;
+        shown.smallest = failure.as_ref().and_then(|failed| failed.scenario.clone());
         shown.next.clone_from(next);
         let report = report.clone().unwrap_or_default();
         if report != shown.report || shown.report_version.is_none() {

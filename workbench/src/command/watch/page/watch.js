@@ -34,11 +34,22 @@ function show(state) {
   element("lab").hidden = !isInLab;
   token = state.token;
   if (isInLab) element("lab").refresh(token);
+  showFailure(state);
   element("text").textContent = state.text ?? "";
   element("text").hidden = state.text === null;
   element("run").hidden = state.report_version === null;
   if (state.report_version !== null && state.report_version !== shownReport) {
     showReport(state);
+  }
+}
+
+// Shows what a failing run's report doesn't have, such as a broken rule or the compiler's warnings.
+function showFailure({ clues, command, hints, smallest }) {
+  element("failure").hidden = !clues && !command;
+  for (const [id, text] of Object.entries({ clues, command, hints, scenario: smallest })) {
+    // Replacing equal text would end the reader's selection.
+    if (element(id).textContent !== text) element(id).textContent = text;
+    (element(`${id}-row`) ?? element(id)).hidden = !text;
   }
 }
 

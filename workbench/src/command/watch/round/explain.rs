@@ -1,171 +1,206 @@
 //! What a round does after a seed has failed: it shrinks the run, looks for a broken rule, and counts the other failures.
 
+use std::fs;
 use std::time::Duration;
-use std::{fmt, fs};
 
 use tokio::time::{Instant, timeout};
-use world::error::{Error, WRONG_ARGUMENTS};
-use world::text::wrap;
+use world::error::Error;
+use world::text::counted;
 
-use super::Round;
-use super::runs::story;
-use crate::assessment::Swept;
-use crate::command::shrinking::{BRIEF_SEARCH, SHRINK_FURTHER};
-use crate::command::status_line::status_message;
-use crate::command::subprocess::child::{self, Finished};
-use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome};
+use super::runs::Rerun;
+use super::{Build, Round};
+use crate::assessment::{Diagnosis, Swept};
+use crate::command::shrinking::SHRINK_FURTHER;
+use crate::command::watch::failed_round::{FailedRound, FailedRun, Part};
+use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, count_failures};
 use crate::command::watch::subject::WatchSubject;
 use crate::output::seed_outcome::SeedOutcome;
 
-/// The successful build of a stage.
-pub(super) struct Build {
-    pub took: Duration,
-    /// What the compiler printed.
-    pub warnings: String,
-}
+/// How long a round counts further seeds after it has explained a failure.
+const COUNTING_TIME: Duration = Duration::from_secs(2);
 
-impl fmt::Display for Build {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Built in {:.1} s.", self.took.as_secs_f64())
-    }
+/// A failure whose evidence is known.
+pub(super) struct Explained<'a> {
+    pub failed: FailedRound,
+    /// The command that is drawing the run's report, if there will be one.
+    pub rerun: Option<Rerun<'a>>,
 }
 
 impl<O: Observer> Round<'_, O> {
-    /// Shrinks and reports the sweep's failure, then resumes the sweep. Repeats this if a worse failure turns up.
+    /// Shrinks and shows the sweep's failure, then resumes the sweep briefly. Repeats this if a worse failure turns up.
     pub(super) async fn explain_and_count(
         &self,
+        mut failing: SeedOutcome,
         mut swept: Swept,
         build: Option<&Build>,
-        headline: impl FnOnce(&Swept) -> String,
     ) -> Result<RoundOutcome, Error> {
-        let mut explained = RoundOutcome::of(RoundKind::Invalid, "", String::new());
-        let mut is_rule_broken = None;
-        while let Some(failing) = swept.take_unexplained() {
-            self.announce(&failing, build);
-            explained = self.explain(&failing).await?;
-            explained.text.insert_str(0, build.map_or("", |build| &build.warnings));
-            if failing.is_endless {
-                // The run would never have finished. Skip the remaining seeds, which would probably be just as slow.
-                return Ok(explained);
+        swept.take_unexplained();
+        let first = failing.seed;
+        // If a single run takes longer than that, counting would only keep the machine busy.
+        let is_quick = swept.took.div_f64(swept.count() as f64) < COUNTING_TIME;
+        let mut time_left = if is_quick { COUNTING_TIME } else { Duration::ZERO };
+        loop {
+            let mut explained = self.explain(&failing, build).await?;
+            let failed = &mut explained.failed;
+            self.observer.explained(failed, Part::Evidence);
+
+            // After a run that would never have finished, the rule tests and the other seeds would probably hang too.
+            let should_continue = !failing.is_endless && !self.interruption.is_requested();
+            if should_continue {
+                failed.broken_rule = self.assessor().find_broken_rule().await?;
             }
-            self.observer.explained(&explained);
+            self.observer.explained(failed, Part::Clues);
+
+            if should_continue && !time_left.is_zero() {
+                let start = Instant::now();
+                if let Ok(ended) =
+                    timeout(time_left, self.assessor().resume_sweep(&mut swept)).await
+                    && let Err(why) = ended?
+                {
+                    return Ok(RoundOutcome::broken("The sweep did not finish.", why));
+                }
+                time_left = time_left.saturating_sub(start.elapsed());
+            }
+            if let Some(worse) = swept.take_unexplained() {
+                failing = worse;
+                continue;
+            }
+
+            failed.headline = self.count(&swept, first);
+            return self.conclude(explained).await;
+        }
+    }
+
+    /// Shows a failure's footer, and then waits for its report.
+    pub(super) async fn conclude(&self, explained: Explained<'_>) -> Result<RoundOutcome, Error> {
+        let Explained { failed, rerun } = explained;
+        self.observer.explained(&failed, Part::Footer);
+        if self.interruption.is_requested() {
+            return Err(Error::Interrupted);
+        }
+        let report = match rerun {
+            Some(rerun) => self.report(rerun).await?,
+            None => None,
+        };
+        Ok(RoundOutcome { report, ..RoundOutcome::failed(failed) })
+    }
+
+    fn count(&self, swept: &Swept, first: u64) -> String {
+        let (_, failed) = swept.tally.counts();
+        let mut text = match self.subject {
+            WatchSubject::Stage(_) => count_failures(failed, swept.count(), first),
+            // Real runs end in any order, so no seed is the first.
+            WatchSubject::Program(_) => {
+                format!("Not valid: {failed} of {}.", counted(swept.count(), "run"))
+            }
+        };
+        if let skipped @ 1.. = self.seeds.saturating_sub(swept.count()) {
+            text += &format!(" Skipped {skipped}.");
+        }
+        text
+    }
+
+    /// Finds the smallest run that fails like this seed. If that isn't possible, diagnoses the seed's whole run.
+    async fn explain(
+        &self,
+        failing: &SeedOutcome,
+        build: Option<&Build>,
+    ) -> Result<Explained<'_>, Error> {
+        let mut failed = FailedRound {
+            notes: self.assessor().notes_on_seed(failing),
+            command: Some(self.assessor().reproduce(failing.seed)),
+            ..self.failed_round(format!("Seed {} fails.", failing.seed), build)
+        };
+        if failing.is_shrinkable() || failing.error.is_none() {
+            self.announce(failing, build);
+        }
+        if failing.is_shrinkable() {
+            let shrunk = self.shrink(failing.seed).await?;
+            if shrunk.search.is_some() {
+                return self.smallest_run(failed, failing, shrunk);
+            }
             if self.interruption.is_requested() {
                 return Err(Error::Interrupted);
             }
-
-            if is_rule_broken.is_none() {
-                is_rule_broken = Some(self.show_broken_rule().await?);
-            }
-            if let Err(why) = self.assessor().resume_sweep(&mut swept).await? {
-                return Ok(RoundOutcome::broken("The sweep did not finish.", why));
-            }
+            failed.notes += &format!("No smallest run: {}\n", shrunk.why_undiagnosed().await?);
         }
 
-        let mut outcome = RoundOutcome { headline: headline(&swept), ..explained.already_shown() };
-        if is_rule_broken == Some(true) {
-            outcome.headline += " A rule test fails too: its steps are in the terminal.";
+        if failing.error.is_some() {
+            // The error is the evidence. A stalled run would stall again, and a real node may not crash again.
+            return Ok(without_rerun(failed, failing));
         }
-        outcome.text += &self.warnings(&swept);
-        Ok(outcome)
+        self.whole_run(failed, failing, self.flags()).await
     }
 
-    /// Reports a failure as soon as it is found. If the run ended with an error, includes the error's full text.
+    /// Reports a failure as soon as it is found.
     fn announce(&self, failing: &SeedOutcome, build: Option<&Build>) {
         let headline = match build {
             Some(build) => format!("{} {build}", failing.headline()),
             None => failing.headline(),
         };
         let mut details = format!("To reproduce it: {}\n", self.assessor().reproduce(failing.seed));
-        details += &self.assessor().notes_on_seed(failing);
         let mut text = "The run will appear here.".to_owned();
-        if let Some(error) = &failing.error {
-            text = format!("\n{error}\n\n");
-            details += &text;
+
+        // The headline has the error's first line. The rest must not wait for a long search.
+        let is_slow = failing.is_endless || matches!(self.subject, WatchSubject::Program(_));
+        if is_slow && let Some((_, rest)) = Diagnosis::of_outcome(failing).why.split_once('\n') {
+            rest.clone_into(&mut text);
+            details += rest;
         }
         self.observer.judged(RoundKind::Invalid, &headline, &details);
         self.observer.found(&RoundOutcome::of(RoundKind::Invalid, &headline, text));
     }
 
-    /// Shows the steps of a rule test that fails. Returns whether there is one.
-    async fn show_broken_rule(&self) -> Result<bool, Error> {
-        let Some(steps) = self.assessor().find_broken_rule().await? else { return Ok(false) };
-        let headline = "A rule test fails too, which may be the cause.";
-        self.observer.judged(RoundKind::Invalid, headline, &format!("\n{steps}\n"));
-        Ok(true)
-    }
-
-    /// Shrinks the failing run. If that isn't possible, shows the whole run and says why it wasn't shrunk.
-    async fn explain(&self, failing: &SeedOutcome) -> Result<RoundOutcome, Error> {
-        let start = Instant::now();
-        let mut why_whole = failing.why_not_shrinkable().map(str::to_owned);
-        if why_whole.is_none() {
-            let shrunk = self.shrink(failing.seed).await?;
-            let has_timed_out =
-                self.shrinking_timeout().is_some_and(|timeout| start.elapsed() >= timeout);
-            if has_timed_out && shrunk.stdout.is_empty() {
-                why_whole = Some("the seed did not fail again within a minute".to_owned());
-            } else if shrunk.status.code() == Some(WRONG_ARGUMENTS.into()) {
-                why_whole = shrunk.stderr.lines().last().map(str::to_owned);
-            } else {
-                let mut outcome = self.read_run(RoundKind::Invalid, story(&shrunk))?;
-                let scenario = self.subject.store().join("latest/scenario.toml");
-                outcome.smallest = fs::read_to_string(&scenario).ok();
-                if outcome.smallest.is_some() {
-                    let command = self.subject.keep_scenario(&scenario, self.flags())?;
-                    outcome.text += &format!("\nTo run it: {command}\n");
-                    if has_timed_out
-                        && let Some(command) = self.subject.shrink_command(self.flags())
-                    {
-                        outcome.text += &format!("{SHRINK_FURTHER}{}\n", self.jobs.add_to(command));
-                    }
-                }
-                let seconds = start.elapsed().as_secs_f64();
-                let ending = if has_timed_out { "Stopped shrinking after" } else { "Shrunk in" };
-                outcome.headline = format!("{} {ending} {seconds:.1} s.", failing.headline());
-                return Ok(outcome);
+    fn smallest_run<'a>(
+        &self,
+        mut failed: FailedRound,
+        failing: &SeedOutcome,
+        mut shrunk: Rerun<'a>,
+    ) -> Result<Explained<'a>, Error> {
+        let scenario = self.latest().join("scenario.toml");
+        failed.scenario = fs::read_to_string(&scenario).ok();
+        if failed.scenario.is_some() {
+            failed.command = Some(self.subject.keep_scenario(&scenario, self.flags())?);
+            if shrunk.search.as_ref().is_some_and(|search| search.is_cut_short)
+                && let Some(command) = self.subject.shrink_command(self.flags())
+            {
+                failed.advice += &format!("{SHRINK_FURTHER}{}\n", self.jobs.add_to(command));
             }
         }
-        let mut outcome = match (&failing.error, self.subject) {
-            // Don't rerun the seed: the error has been shown already, and a real node may not crash again.
-            (Some(error), WatchSubject::Program(_)) => {
-                RoundOutcome::of(RoundKind::Invalid, "", format!("{error}\n"))
-            }
-            _ => self.rerun_failing(self.flags(), failing.seed).await?,
+
+        // After Ctrl-C, a large run isn't executed again. It has the seed's kind of failure, but not its figures.
+        let mut diagnosis = shrunk.diagnosis.take().unwrap_or_else(|| Diagnosis {
+            problem: failing.failure.clone().unwrap_or_default(),
+            ..Diagnosis::of_outcome(failing)
+        });
+        shrunk.warnings.retain(|warning| !diagnosis.clues.contains(warning));
+        diagnosis.clues += &shrunk.warnings.concat();
+        failed.run =
+            Some(FailedRun { seed: failing.seed, search: shrunk.search.take(), diagnosis });
+        Ok(Explained { failed, rerun: Some(shrunk) })
+    }
+
+    /// Executes a run again that has failed with these `flags`, and adds its diagnosis to `failed`.
+    pub(super) async fn whole_run(
+        &self,
+        mut failed: FailedRound,
+        failing: &SeedOutcome,
+        flags: &[String],
+    ) -> Result<Explained<'_>, Error> {
+        let mut rerun = self.rerun(flags, failing.seed).await?;
+        let Some(diagnosis) = rerun.diagnosis.take() else {
+            failed.notes +=
+                &format!("The run can't be shown: {}\n", rerun.why_undiagnosed().await?);
+            return Ok(without_rerun(failed, failing));
         };
-        let note = format!("No smallest run: {}", why_whole.unwrap_or_default());
-        outcome.text += &format!("\n{}", wrap("", "", &note));
-        Ok(RoundOutcome { headline: failing.headline(), ..outcome })
+        failed.run = Some(FailedRun { seed: failing.seed, search: None, diagnosis });
+        Ok(Explained { failed, rerun: Some(rerun) })
     }
+}
 
-    /// A simulation's search limits its work instead, so that it is deterministic.
-    fn shrinking_timeout(&self) -> Option<Duration> {
-        matches!(self.subject, WatchSubject::Program(_)).then_some(BRIEF_SEARCH)
-    }
-
-    /// Waits until shrinking should end with the smallest run so far.
-    async fn end_of_shrinking(&self) {
-        let limit = self.shrinking_timeout().unwrap_or(Duration::MAX);
-        let _ = timeout(limit, self.interruption.requested()).await;
-    }
-
-    /// Runs the `shrink` command, shows its progress, and forwards Ctrl-C to it.
-    async fn shrink(&self, seed: u64) -> Result<Finished, Error> {
-        self.observer.doing(&format!("shrinking seed {seed}"));
-        let show = |line: &str| {
-            status_message(line).into_iter().for_each(|doing| self.observer.doing(doing))
-        };
-        let mut command = self.subject.command(
-            "shrink",
-            &[self.flags_of_run(self.flags(), seed), self.jobs.words()].concat(),
-        );
-        self.interruption.set_shrinking(true);
-        let finished = child::run_observed(&mut command, &[], show, self.end_of_shrinking()).await;
-        self.interruption.set_shrinking(false);
-        match finished? {
-            finished if self.interruption.is_requested() && finished.stdout.is_empty() => {
-                Err(Error::Interrupted)
-            }
-            finished => Ok(finished),
-        }
-    }
+/// Explains a failure with no more than the sweep knows about it.
+pub(super) fn without_rerun<'a>(mut failed: FailedRound, failing: &SeedOutcome) -> Explained<'a> {
+    let diagnosis = Diagnosis::of_outcome(failing);
+    failed.run = Some(FailedRun { seed: failing.seed, search: None, diagnosis });
+    Explained { failed, rerun: None }
 }

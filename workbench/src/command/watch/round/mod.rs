@@ -8,16 +8,21 @@ mod program;
 mod runs;
 mod stage;
 
+use std::fmt;
 use std::ops::ControlFlow;
+use std::time::Duration;
 
 use world::error::Error;
+use world::text::wrap;
 
 use super::curriculum::{NextChallenge, RoundSetup};
+use super::failed_round::{FailedRound, Part};
 use super::interruption::Interruption;
-use super::round_outcome::{Observer, RoundKind, RoundOutcome};
+use super::round_outcome::{Observer, RoundOutcome};
 use super::subject::WatchSubject;
 use crate::assessment::{Assessor, Failure, ProgressListener, RuleTests, SweepEnd, Swept, Tester};
 use crate::command::jobs::Jobs;
+use crate::command::stale_program;
 use crate::command::subprocess::stage_program::{from_seed, read_outcomes};
 use crate::output::seed_outcome::SeedOutcome;
 
@@ -29,6 +34,19 @@ pub struct Round<'a, O> {
     pub jobs: Jobs,
     pub observer: &'a O,
     pub interruption: &'a Interruption,
+}
+
+/// The successful build of a stage.
+struct Build {
+    took: Duration,
+    /// What the compiler printed.
+    warnings: String,
+}
+
+impl fmt::Display for Build {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Built in {:.1} s.", self.took.as_secs_f64())
+    }
 }
 
 impl<O: Observer> Round<'_, O> {
@@ -64,16 +82,38 @@ impl<O: Observer> Round<'_, O> {
         swept.tally.warning_rows(|seed| self.assessor().reproduce(seed)).to_string()
     }
 
-    /// The outcome for a failure that has no single run to show.
-    fn without_run(&self, failure: &Failure, swept: &Swept) -> RoundOutcome {
-        let (headline, details) = (failure.headline(), failure.details());
+    /// Starts the description of a failure with the clues that don't come from a run.
+    fn failed_round(&self, headline: String, build: Option<&Build>) -> FailedRound {
+        let mut advice = self.setup.requirements.advice();
+        if let WatchSubject::Program(program) = self.subject
+            && let Some(warning) = stale_program::describe(&program.node.file)
+        {
+            advice += &wrap("warning: ", "  ", &warning);
+        }
+        let compiler_output = build.map(|build| build.warnings.clone()).unwrap_or_default();
+        FailedRound { headline, advice, compiler_output, ..FailedRound::default() }
+    }
+
+    /// Shows a failure that no single run has caused.
+    fn without_run(&self, failure: &Failure, swept: &Swept, build: Option<&Build>) -> RoundOutcome {
+        let mut failed = self.failed_round(failure.headline(), build);
         match failure {
             Failure::NoEvidence(_) => {
-                RoundOutcome::of(RoundKind::Invalid, &headline, self.warnings(swept) + &details)
+                failed.notes = failure.details();
+                failed.advice += &self.warnings(swept);
             }
-            Failure::BrokenRule(_) => RoundOutcome::of(RoundKind::Invalid, &headline, details),
-            _ => RoundOutcome::broken(&headline, details),
+            Failure::BrokenRule(output) => {
+                failed.broken_rule = Some(output.clone());
+                let challenge = self.setup.requirements.listed.as_deref().unwrap_or_default();
+                failed.command =
+                    Some(format!("make test MODULE={} CHALLENGE={challenge}", self.subject.name()));
+            }
+            _ => return RoundOutcome::broken(&failure.headline(), failure.details()),
         }
+        for part in [Part::Evidence, Part::Clues, Part::Footer] {
+            self.observer.explained(&failed, part);
+        }
+        RoundOutcome::failed(failed)
     }
 
     /// Completes the outcome of a round that has passed. `took` is a sentence about the round's duration.

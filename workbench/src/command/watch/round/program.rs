@@ -1,14 +1,16 @@
 //! The round of a program in any language. Its runs take real time, so a valid one is shown only after the sweep.
 
+use world::checker::Verdict;
 use world::error::Error;
 use world::text::counted;
 
 use super::Round;
+use super::explain::Explained;
 use crate::assessment::{Assessment, Failure, Swept};
 use crate::command::stale_program;
+use crate::command::watch::failed_round::{FailedRound, FailedRun, Part};
 use crate::command::watch::program::WatchedProgram;
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome};
-use crate::output::seed_outcome::SeedOutcome;
 
 impl<O: Observer> Round<'_, O> {
     pub(super) async fn run_program(
@@ -27,9 +29,9 @@ impl<O: Observer> Round<'_, O> {
             Err(Failure::Unfinished { output, .. }) => Ok(does_not_run(output)),
             Err(Failure::Seed(failing)) => match failing.error {
                 Some(error) if Error::is_system_message(&error) => Ok(does_not_run(error + "\n")),
-                _ => self.explain_and_count(swept, None, count_failures).await,
+                _ => self.explain_and_count(*failing, swept, None).await,
             },
-            Err(failure) => Ok(self.without_run(&failure, &swept)),
+            Err(failure) => Ok(self.without_run(&failure, &swept, None)),
         }
     }
 
@@ -41,23 +43,32 @@ impl<O: Observer> Round<'_, O> {
         self.observer.found(&self.passed(RoundOutcome::valid(), swept, &took));
 
         let seed = self.first_seed();
-        let run = self.rerun_valid(seed).await?;
-        if run.kind == RoundKind::Valid {
-            return Ok(self.passed(run, swept, &took));
+        let mut rerun = self.rerun(self.flags(), seed).await?;
+        if rerun.diagnosis.is_none() && !self.latest().join("run.json").exists() {
+            return Ok(does_not_run(rerun.exit.await?.stderr));
         }
+
+        // Real processes may fail on a seed that was valid before. An unknown verdict doesn't count as a failure,
+        // because a busy machine is the likely cause.
+        let failure =
+            rerun.diagnosis.take_if(|diagnosis| diagnosis.verdict != Some(Verdict::Unknown));
+        let Some(diagnosis) = failure else {
+            return Ok(self.passed(self.valid_run(rerun).await?, swept, &took));
+        };
+
         let headline = format!("Seed {seed} was valid in the sweep, but not when it ran again.");
-        Ok(RoundOutcome { headline, ..run })
+        let failed = FailedRound {
+            run: Some(FailedRun { seed, search: None, diagnosis }),
+            command: Some(self.assessor().reproduce(seed)),
+            ..self.failed_round(headline, None)
+        };
+        self.observer.explained(&failed, Part::Evidence);
+        self.observer.explained(&failed, Part::Clues);
+        self.conclude(Explained { failed, rerun: Some(rerun) }).await
     }
 }
 
 fn does_not_run(why: String) -> RoundOutcome {
     let may_be_transient = Error::is_system_message(&why);
     RoundOutcome { may_be_transient, ..RoundOutcome::broken("The program does not run.", why) }
-}
-
-fn count_failures(swept: &Swept) -> String {
-    let failure = swept.failure.as_ref().map(SeedOutcome::headline).unwrap_or_default();
-    let (valid, failed) = swept.tally.counts();
-    let runs = counted(valid + failed, "run");
-    format!("{failure} Not valid: {failed} of {runs}. Swept in {:.0} s.", swept.took.as_secs_f64())
 }

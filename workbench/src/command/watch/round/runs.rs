@@ -1,65 +1,127 @@
-//! Runs a single seed again, to store its report. A sweep keeps only each run's outcome.
+//! Runs or shrinks a single seed, to diagnose it and to store its report. A sweep keeps only each run's outcome.
 
 use std::fs;
+use std::future::ready;
+use std::path::PathBuf;
+use std::pin::Pin;
 
-use world::checker::Verdict;
+use tokio::sync::mpsc::unbounded_channel;
 use world::error::Error;
 use world::text::wrap;
 
 use super::Round;
-use crate::command::shrinking::RUN_AGAIN;
+use crate::assessment::Diagnosis;
 use crate::command::status_line::status_message;
 use crate::command::subprocess::child::{self, Finished};
 use crate::command::subprocess::stage_program::from_seed;
+use crate::command::subprocess::updates::{self, SearchResult, Update};
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome};
-use crate::command::watch::subject::WatchSubject;
 use crate::output::run_info::RunInfo;
 use crate::report::REPORT;
 use crate::run::rejections::Rejections;
 use crate::simulation::warnings::unnoticed_mistakes;
 use crate::store::Store;
 
-impl<O: Observer> Round<'_, O> {
-    /// Reruns a seed that failed with these flags.
-    pub(super) async fn rerun_failing(
-        &self,
-        flags: &[String],
-        seed: u64,
-    ) -> Result<RoundOutcome, Error> {
-        let finished = self.rerun(flags, seed).await?;
-        self.read_run(RoundKind::Invalid, story(&finished))
-    }
+/// A `test` or `shrink` command that has judged its run, but may still be drawing the report. Dropping this kills it.
+pub(super) struct Rerun<'a> {
+    pub warnings: Vec<String>,
+    pub search: Option<SearchResult>,
+    /// `None` if the run is valid, or if the command has failed.
+    pub diagnosis: Option<Diagnosis>,
+    pub exit: Pin<Box<dyn Future<Output = Result<Finished, Error>> + 'a>>,
+}
 
-    /// Reruns a seed that was valid in the sweep.
-    pub(super) async fn rerun_valid(&self, seed: u64) -> Result<RoundOutcome, Error> {
-        let finished = self.rerun(self.flags(), seed).await?;
-        // Real processes may fail on a seed that was valid before. An unknown verdict doesn't count as a failure,
-        // because a busy machine is the likely cause.
-        let is_real = matches!(self.subject, WatchSubject::Program(_));
-        if is_real && !matches!(verdict(&finished), Some(Verdict::Valid | Verdict::Unknown)) {
-            return self.read_run(RoundKind::Invalid, story(&finished));
+impl Rerun<'_> {
+    fn add(&mut self, update: Update) {
+        match update {
+            Update::Warned(warning) => self.warnings.push(warning),
+            Update::Shrunk(search) => self.search = Some(search),
+            Update::Diagnosed(diagnosis) => self.diagnosis = Some(diagnosis),
         }
-        let store = Store::folder(&self.subject.store().join("latest"));
-        self.read_run(RoundKind::Valid, remarks(&store))
     }
 
-    async fn rerun(&self, flags: &[String], seed: u64) -> Result<Finished, Error> {
+    /// Why the command has not diagnosed a run that failed in the sweep.
+    pub async fn why_undiagnosed(self) -> Result<String, Error> {
+        let Finished { status, stderr, .. } = self.exit.await?;
+        if status.success() {
+            return Ok("it was valid when it ran again".to_owned());
+        }
+        Ok(stderr.lines().last().map_or(status.to_string(), str::to_owned))
+    }
+}
+
+impl<O: Observer> Round<'_, O> {
+    pub(super) async fn rerun(&self, flags: &[String], seed: u64) -> Result<Rerun<'_>, Error> {
         self.observer.doing(&format!("running seed {seed} again for its report"));
-        child::run(&mut self.subject.command("test", &self.flags_of_run(flags, seed))).await
+        self.start("test", from_seed(flags, seed)).await
     }
 
-    /// An outcome with the latest run's report. The caller adds the headline.
-    pub(super) fn read_run(&self, kind: RoundKind, text: String) -> Result<RoundOutcome, Error> {
-        let path = self.subject.store().join("latest").join(REPORT);
-        let report = path.exists().then(|| fs::read(&path).map_err(Error::path("read", &path)));
-        Ok(RoundOutcome { report: report.transpose()?, ..RoundOutcome::of(kind, "", text) })
+    /// Shrinks a seed of the sweep. After Ctrl-C, the result is the smallest run so far.
+    pub(super) async fn shrink(&self, seed: u64) -> Result<Rerun<'_>, Error> {
+        self.observer.doing(&format!("shrinking seed {seed}"));
+        let flags = [from_seed(self.flags(), seed), self.jobs.words()].concat();
+        self.interruption.set_shrinking(true);
+        let shrunk = self.start("shrink", flags).await;
+        self.interruption.set_shrinking(false);
+        shrunk
     }
 
-    /// The flags for running `seed` with `test` or `shrink`. They also set the folder in which the run is stored.
-    pub(super) fn flags_of_run(&self, flags: &[String], seed: u64) -> Vec<String> {
-        let mut flags = from_seed(flags, seed);
+    /// Starts a command, and shows its progress until it has diagnosed its run or has exited.
+    async fn start(&self, name: &str, mut flags: Vec<String>) -> Result<Rerun<'_>, Error> {
+        // If the command stores no run, an earlier run must not be mistaken for its result.
+        let _ = fs::remove_file(self.latest());
         flags.extend(["--store".to_owned(), self.subject.store().to_string_lossy().into_owned()]);
-        flags
+        let mut command = self.subject.command(name, &flags);
+        updates::request(&mut command);
+
+        let (sender, mut received) = unbounded_channel();
+        let forward = move |line: &str| {
+            if let Some(update) = Update::read(line) {
+                let _ = sender.send(update);
+            }
+        };
+        let show = |line: &str| {
+            if let Some(doing) = status_message(line) {
+                self.observer.doing(doing);
+            }
+        };
+        let exit = Box::pin(async move {
+            child::run_observed(&mut command, &[], forward, show, self.interruption.requested())
+                .await
+        });
+
+        let mut rerun = Rerun { warnings: vec![], search: None, diagnosis: None, exit };
+        while rerun.diagnosis.is_none() {
+            tokio::select! {
+                biased;
+                update = received.recv() => match update {
+                    Some(update) => rerun.add(update),
+                    None => break,
+                },
+                finished = &mut rerun.exit => rerun.exit = Box::pin(ready(finished)),
+            }
+        }
+        Ok(rerun)
+    }
+
+    /// The folder of the run that was stored last.
+    pub(super) fn latest(&self) -> PathBuf {
+        self.subject.store().join("latest")
+    }
+
+    /// Waits until the command has exited, and returns its run's report, if it has one.
+    pub(super) async fn report(&self, rerun: Rerun<'_>) -> Result<Option<Vec<u8>>, Error> {
+        self.observer.doing("drawing the report");
+        rerun.exit.await?;
+        let path = self.latest().join(REPORT);
+        path.exists().then(|| fs::read(&path).map_err(Error::path("read", &path))).transpose()
+    }
+
+    /// An outcome with the report of a seed that was valid in the sweep. The caller adds the headline.
+    pub(super) async fn valid_run(&self, rerun: Rerun<'_>) -> Result<RoundOutcome, Error> {
+        let report = self.report(rerun).await?;
+        let text = remarks(&Store::folder(&self.latest()));
+        Ok(RoundOutcome { report, ..RoundOutcome::of(RoundKind::Valid, "", text) })
     }
 }
 
@@ -74,23 +136,4 @@ fn remarks(store: &Store) -> String {
             &format!("The nodes' logs are on the page, and in {}\n", store.node_logs().display());
     }
     text
-}
-
-fn verdict(command: &Finished) -> Option<Verdict> {
-    Verdict::of_exit_status(command.status.code()?.try_into().ok()?)
-}
-
-/// The text to show for a run. This is the run's summary, plus the error from stderr if the run has no verdict.
-pub(super) fn story(shown: &Finished) -> String {
-    let Finished { stdout, stderr, .. } = shown;
-    let stdout = stdout.trim_start_matches('\n');
-    if verdict(shown).is_some() {
-        return stdout.to_owned();
-    }
-    // Skip the first paragraph, which only introduces the run.
-    let why = stderr.split_once("\n\n").map_or(stderr.as_str(), |(_, why)| why);
-    // Omit the command that reproduces the run, because it needs a file that the next round or Ctrl-C will remove.
-    let why = why.rsplit_once(RUN_AGAIN).map_or(why, |(why, _)| why);
-    let why = why.split_inclusive('\n').filter(|line| status_message(line).is_none());
-    format!("{stdout}{}", why.collect::<String>())
 }

@@ -6,15 +6,16 @@ use std::pin::pin;
 use std::time::Duration;
 
 use tokio::time::{Instant, timeout};
+use world::checker::Finding;
 use world::error::Error;
-use world::text::wrap;
 
-use super::Round;
-use super::explain::Build;
-use crate::assessment::{Assessment, Failure, MissedCheckpoint, ProgressListener, Swept};
+use super::explain::without_rerun;
+use super::{Build, Round};
+use crate::assessment::{Assessment, CHECKPOINT_NOTE, Failure, MissedCheckpoint, ProgressListener};
 use crate::command::subprocess::child::Finished;
 use crate::command::subprocess::stage_program::StageProgram;
-use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took, not_valid};
+use crate::command::watch::failed_round::{FailedRound, Part};
+use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took};
 
 /// A longer build probably includes the workbench, which depends on crates that a stage can reconfigure, such as tokio.
 const SLOW_BUILD: Duration = Duration::from_secs(20);
@@ -39,16 +40,9 @@ impl<O: Observer> Round<'_, O> {
                 let outcome = self.passed(first_run, &swept, &took.to_string());
                 Ok(with_rule_tests(outcome, &rule_tests))
             }
-            Err(Failure::Checkpoint(missed)) => self.explain_miss(missed, &build).await,
-            Err(Failure::Seed(first)) => {
-                self.explain_and_count(swept, Some(&build), |swept| {
-                    let (valid, failed) = swept.tally.counts();
-                    let took = Took { sweeping: swept.took, ..took };
-                    not_valid(failed as usize, valid + failed, first.seed, took)
-                })
-                .await
-            }
-            Err(failure) => Ok(self.without_run(&failure, &swept)),
+            Err(Failure::Checkpoint(missed)) => self.explain_miss(&missed, &build).await,
+            Err(Failure::Seed(first)) => self.explain_and_count(*first, swept, Some(&build)).await,
+            Err(failure) => Ok(self.without_run(&failure, &swept, Some(&build))),
         }
     }
 
@@ -71,42 +65,39 @@ impl<O: Observer> Round<'_, O> {
         Ok(())
     }
 
-    /// Shows the run that missed a checkpoint, and then sweeps until a run fails. The checkpoint's run isn't shrunk,
-    /// because it is small already, and would no longer match its description.
+    /// Shows the run that missed a checkpoint. It isn't shrunk, because it is small already, and would no longer match
+    /// its description.
     async fn explain_miss(
         &self,
-        missed: Box<MissedCheckpoint>,
+        missed: &MissedCheckpoint,
         build: &Build,
     ) -> Result<RoundOutcome, Error> {
         let assessor = self.assessor();
-        let run =
-            self.rerun_failing(&assessor.flags_of(&missed.checkpoint), missed.outcome.seed).await?;
-        let description = wrap("", "", &missed.checkpoint.description);
-        let reproduce = assessor.reproduce_miss(&missed);
-        let shrink = assessor.shrinking_advice(&missed);
-        let failure = Failure::Checkpoint(missed);
-        let notes = assessor.notes(&failure);
-        let text = format!(
-            "{}{description}{notes}\n{}\nTo reproduce it: {reproduce}\n{shrink}",
-            build.warnings, run.text
-        );
-        let explained = RoundOutcome { headline: failure.headline(), text, ..run };
-        self.observer.explained(&explained);
-
-        let mut swept = Swept::default();
-        if let Err(why) = assessor.resume_sweep(&mut swept).await? {
-            return Ok(RoundOutcome::broken("The sweep did not finish.", why));
-        }
-        let mut outcome = explained.already_shown();
-        outcome.text += &match &swept.failure {
-            Some(failing) => {
-                format!("The whole challenge fails too: {}\n", assessor.reproduce(failing.seed))
-            }
-            None => {
-                "No run of the sweep fails, but the challenge also needs this checkpoint.\n".into()
-            }
+        let failed = FailedRound {
+            notes: CHECKPOINT_NOTE.to_owned(),
+            command: Some(assessor.reproduce_miss(missed)),
+            ..self.failed_round(format!("{} is not reached.", missed.title), Some(build))
         };
-        Ok(outcome)
+        let mut explained = if missed.outcome.is_endless {
+            without_rerun(failed, &missed.outcome)
+        } else {
+            self.whole_run(failed, &missed.outcome, &assessor.flags_of(&missed.checkpoint)).await?
+        };
+        let failed = &mut explained.failed;
+        self.observer.explained(failed, Part::Evidence);
+
+        // An unfinished server breaks rules that have nothing to do with its checkpoint. But if the nodes contradict
+        // each other, a broken rule is the likely cause.
+        if missed.outcome.failure.as_deref() == Some(Finding::CONFLICTING_CLAIMS.name()) {
+            failed.broken_rule = assessor.find_broken_rule().await?;
+        }
+        let description = match (&failed.run, &failed.broken_rule) {
+            (Some(run), None) => missed.description(&run.diagnosis),
+            _ => missed.requirement(),
+        };
+        failed.checkpoint = Some(description.to_owned());
+        self.observer.explained(failed, Part::Clues);
+        self.conclude(explained).await
     }
 }
 
@@ -145,7 +136,8 @@ impl<O: Observer> ProgressListener for StageProgress<'_, O> {
         let headline = format!("Seed {seed} is valid. {}", self.build);
         self.round.observer.judged(RoundKind::Valid, &headline, "");
 
-        let mut run = RoundOutcome { headline, ..self.round.rerun_valid(seed).await? };
+        let rerun = self.round.rerun(self.round.flags(), seed).await?;
+        let mut run = RoundOutcome { headline, ..self.round.valid_run(rerun).await? };
         run.text.insert_str(0, &self.build.warnings);
         self.round.observer.found(&run);
         self.first_run.replace(Some(run));
