@@ -19,9 +19,11 @@ mod coverage;
 mod exercise;
 mod machine;
 mod matrix;
+mod order;
 mod page;
 mod printed;
 mod programs;
+mod race;
 mod rules;
 mod sample;
 mod sandbox;
@@ -86,7 +88,7 @@ fn run_tests() -> ExitCode {
             Trial::test(format!("{prefix}{}", case.name()), move || test(case, &make_program));
         is_listed.then(|| trial.with_ignored_flag(!is_sampled || case.is_skipped()))
     });
-    let trials = trials.chain(coverage::trials()).collect();
+    let trials = trials.chain(coverage::trials()).chain([race::trial()]).collect();
     libtest_mimic::run(&arguments, trials).exit_code()
 }
 

@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde_json::Value as Json;
 
+use crate::order;
 use crate::sandbox::Output;
 use crate::server::{BUG_LOG, Bug};
 use crate::session::{Attempt, Ran, Session};
@@ -83,6 +84,10 @@ pub fn check_run(session: &mut Session, ran: &Ran) {
         let is_first = outcome.position_of(subject.symptom) == Some(0);
         let problem = format!("the root finding is not the first of {:?}", outcome.findings);
         session.check(CausesAreSupported, is_first, output, &problem);
+    }
+
+    for problem in order::problems(stored) {
+        session.check(EvidenceContainsTheViolation, false, output, problem);
     }
 
     let paragraphs = explanation(&output.text);
