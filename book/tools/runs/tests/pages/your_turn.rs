@@ -5,6 +5,7 @@ use book_runs::servers;
 use runner::cluster::tasks::Program;
 use serde_json::Value as Json;
 use workbench::Stage;
+use workbench::command::watch::first_screen;
 use workbench::options::Options;
 use workbench::report::message_window::Window;
 use workbench::report::replay::trace;
@@ -23,7 +24,9 @@ fn smallest(program: &Program, challenge: &str) -> String {
 
 #[test]
 fn the_starter_fails_as_the_chapter_on_echo_shows() {
-    keep("turn-echo.txt", &smallest(&Program::of::<starter::Server>(), "echo"));
+    let command = "make shrink MODULE=my-stage CHALLENGE=echo SEED=1";
+    let (found, run, _) = shrunk(&Program::of::<starter::Server>(), command);
+    keep("turn-echo.txt", &first_screen("my-echo", "book/src/echo.md#your-turn", &found, &run));
 }
 
 #[test]
