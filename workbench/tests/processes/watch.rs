@@ -31,6 +31,7 @@ crate::tests![
     a_storm_is_reported_at_once,
     a_stall_is_shown_once_and_not_run_again,
     a_failure_ends_with_its_clues_and_its_hints,
+    a_checkpoints_events_end_at_the_violation,
     a_failing_round_does_not_run_every_seed,
     a_terminal_shows_a_failure_and_its_fix_on_clear_screens,
     a_server_may_print,
@@ -370,6 +371,28 @@ fn a_failure_ends_with_its_clues_and_its_hints() {
     ];
     assert_in_order(screen, &parts);
     assert!(screen.ends_with(&help) && screen.lines().count() < 24, "{screen}");
+}
+
+fn a_checkpoints_events_end_at_the_violation() {
+    let launcher = launcher("silent", "--challenge my-stage --draw").with(|command, folder| {
+        // The restart resets the counter, so the second ID equals the first.
+        let generate = |at| format!("{{ at = {at}, node = 'n0', op = 'generate' }},");
+        let later: String = (2..12).map(generate).collect();
+        let restart = "{ at = 1, kill = 'n0' }, { at = 1, start = 'n0' },";
+        let scenario = format!(
+            "workload = 'unique-ids'\nnode-count = 1\nsteps = [{}{restart}{later}]",
+            generate(0)
+        );
+        let folder = folder.join("workbench/checkpoints/small");
+        fs::create_dir_all(&folder).expect("a folder");
+        fs::write(folder.join("1-a-restart.toml"), scenario).expect("a file");
+        command
+    });
+    let watch = Watch::of(launcher);
+    watch.wait_for("invalid");
+    let stdout = watch.end().stdout;
+    assert_in_order(&stdout, &["not shown: the events after the violation", "2.000 s  generate"]);
+    assert!(!stdout.contains("3.000 s  generate"), "{stdout}");
 }
 
 fn a_failing_round_does_not_run_every_seed() {

@@ -78,10 +78,15 @@ struct Draft {
     max_lines: usize,
 }
 
+/// On a screen, at most this many events follow the violation.
+const MAX_LATER_EVENTS: usize = 5;
+
 const NO_DISK: &str = "and no node uses its disk";
 
 pub(crate) struct Story {
     events: String,
+    /// The events after the violation, if they would push it off a screen.
+    aftermath: String,
     /// Notes that start with `and`, about events that have no line or never happened.
     remarks: Vec<String>,
 }
@@ -89,13 +94,16 @@ pub(crate) struct Story {
 impl Story {
     pub fn text(self) -> String {
         let remarks: String = self.remarks.iter().map(|text| row("", text)).collect();
-        self.events + &remarks
+        self.events + &self.aftermath + &remarks
     }
 
     /// The story for a screen that shows only its end. What never happened is a clue, so that remark stays there.
     pub fn with_omissions_first(self) -> String {
         let mut before = String::new();
         let mut after = String::new();
+        if !self.aftermath.is_empty() {
+            before += &row("", "not shown: the events after the violation");
+        }
         for remark in &self.remarks {
             match remark.as_str() {
                 NO_MESSAGES | NO_DISK => after += &row("", remark),
@@ -115,15 +123,13 @@ pub fn story(message_window: &MessageWindow, history: &History) -> String {
 
 pub(super) fn tell(message_window: &MessageWindow, history: &History) -> Story {
     let info = &message_window.info;
-    let Draft { lines, mut remarks, max_lines } = Source::new(message_window, history).best_draft();
+    let source = Source::new(message_window, history);
+    let Draft { lines, mut remarks, max_lines } = source.best_draft();
     let parts = abridge(&lines, max_lines, |line| line.importance >= Importance::Notable);
-    let mut events = String::new();
-    for part in restore(parts, &lines, |line| line.importance == Importance::Essential) {
-        events += &match part {
-            Part::Line(line) => line.rows(),
-            Part::Gap(count) => row("", &format!("… {}", counted(count, "more event"))),
-        };
-    }
+    let parts = restore(parts, &lines, |line| line.importance == Importance::Essential);
+    let (events, aftermath) =
+        parts.split_at(source.start_of_aftermath(&parts).unwrap_or(parts.len()));
+
     let has_kills = (0..info.nodes.count()).any(|node| info.kills(node).next().is_some());
     let may_use_disk = |entry: &Activity| uses_disk(entry) || entry.kind == ActivityKind::Truncated;
     let has_no_disk = has_kills
@@ -134,7 +140,15 @@ pub(super) fn tell(message_window: &MessageWindow, history: &History) -> Story {
     if has_no_disk {
         remarks.push(NO_DISK.to_owned());
     }
-    Story { events, remarks }
+    Story { events: rows(events), aftermath: rows(aftermath), remarks }
+}
+
+fn rows(parts: &[Part<Line>]) -> String {
+    let rows = parts.iter().map(|part| match part {
+        Part::Line(line) => line.rows(),
+        Part::Gap(count) => row("", &format!("… {}", counted(*count, "more event"))),
+    });
+    rows.collect()
 }
 
 /// Checks an invalid run again, to recover its results. The lenient rules for scripted runs are tried first. If they
@@ -230,6 +244,17 @@ impl<'a> Source<'a> {
             omitted_finals,
             omitted_load,
         }
+    }
+
+    /// The index of the first part after the violation. `None` if only a few follow, or if any event may matter.
+    fn start_of_aftermath(&self, parts: &[Part<Line>]) -> Option<usize> {
+        self.past.as_ref()?;
+        let end = self.symptoms.iter().map(|symptom| symptom.at).max()?;
+        let start = 1 + parts.iter().rposition(|part| match part {
+            Part::Line(line) => line.time <= end || line.importance == Importance::Essential,
+            Part::Gap(_) => false,
+        })?;
+        (parts.len() - start > MAX_LATER_EVENTS).then_some(start)
     }
 
     fn shows(&self, time: Time) -> bool {
