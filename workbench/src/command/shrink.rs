@@ -20,7 +20,7 @@ use super::single_run::scenario_file::write_scenario;
 use super::single_run::{no_verdict, print_race_note};
 use super::stale_program;
 use super::status_line::StatusLine;
-use super::subprocess::updates::{self, SearchResult, Update};
+use super::subprocess::updates::{self, ShrinkResult, Update};
 use crate::options::Options;
 use crate::options::plan_source::PlanSource;
 use crate::process_pool::{ProcessPool, ProcessRun};
@@ -82,7 +82,7 @@ impl ProcessShrinkArguments {
         let timeout = if is_for_watch { BRIEF_SEARCH } else { Duration::MAX };
         let confirmed: Confirmed<ProcessRun> = shrinking.finish_within(timeout, &mut interrupt)?;
         if is_for_watch {
-            let result = SearchResult::of(&confirmed.shrunk, Some(confirmed.reliability()));
+            let result = ShrinkResult::of(&confirmed.shrunk, Some(confirmed.reliability()));
             print(&Update::Shrunk(result).line())?;
         }
 

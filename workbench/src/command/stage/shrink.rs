@@ -15,7 +15,7 @@ use crate::command::shrinking::{Shrinking, SmallestSimulation, store_scenario};
 use crate::command::single_run::print_race_note;
 use crate::command::single_run::series::NoTestCount;
 use crate::command::status_line::StatusLine;
-use crate::command::subprocess::updates::{self, SearchResult, Update};
+use crate::command::subprocess::updates::{self, ShrinkResult, Update};
 use crate::command::sweep::check_determinism;
 use crate::options::Options;
 use crate::shrink::{Effort, FailureKind, MAX_RUNS};
@@ -75,7 +75,7 @@ impl ShrinkArguments {
         let SmallestSimulation { shrunk, is_quick } = shrinking.finish(&mut interrupt)?;
         let seconds = start.elapsed().as_secs_f64();
         if updates::are_requested() {
-            stdout.print(&Update::Shrunk(SearchResult::of(&shrunk, None)).line())?;
+            stdout.print(&Update::Shrunk(ShrinkResult::of(&shrunk, None)).line())?;
         }
 
         let (program, typed, found) = (program.clone(), options.clone(), shrunk.clone());

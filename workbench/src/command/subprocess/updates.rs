@@ -23,14 +23,14 @@ const PREFIX: &str = "workbench update: ";
 pub enum Update {
     /// Lines that say why the simulation of this server is unreliable.
     Warned(String),
-    Shrunk(SearchResult),
+    Shrunk(ShrinkResult),
     /// The command's run isn't valid.
     Diagnosed(Diagnosis),
 }
 
 /// How the search for the smallest failing run has ended.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct SearchResult {
+pub struct ShrinkResult {
     /// Such as `1 operation and 2 nodes`.
     pub size: String,
     pub is_cut_short: bool,
@@ -38,9 +38,9 @@ pub struct SearchResult {
     pub reliability: Option<String>,
 }
 
-impl SearchResult {
-    pub fn of(shrunk: &Shrunk, reliability: Option<String>) -> SearchResult {
-        SearchResult { size: shrunk.case.size(), is_cut_short: shrunk.is_cut_short, reliability }
+impl ShrinkResult {
+    pub fn of(shrunk: &Shrunk, reliability: Option<String>) -> ShrinkResult {
+        ShrinkResult { size: shrunk.case.size(), is_cut_short: shrunk.is_cut_short, reliability }
     }
 }
 

@@ -2,12 +2,12 @@
 
 use anstream::adapter::strip_str;
 
-use super::failed_round::{FailedRound, FailedRun, Part};
+use super::failed_round::{FailedRound, FailurePart, ShownRun};
 use super::round_outcome::count_failures;
-use super::screen::Layout;
+use super::screen::ScreenLayout;
 use super::subject::STORE;
 use crate::assessment::{Diagnosis, default_seeds};
-use crate::command::subprocess::updates::SearchResult;
+use crate::command::subprocess::updates::ShrinkResult;
 use crate::shrink::Shrunk;
 use crate::simulation::JudgedRun;
 
@@ -17,13 +17,13 @@ pub fn first_screen(stage: &str, hints: &str, shrunk: &Shrunk, smallest: &Judged
     let diagnosis = Diagnosis::of(&run, &run.explain().unwrap_or_default());
     let seeds = default_seeds(&[]);
     let failed = FailedRound {
-        run: Some(FailedRun { seed: 1, search: Some(SearchResult::of(shrunk, None)), diagnosis }),
+        run: Some(ShownRun { seed: 1, search: Some(ShrinkResult::of(shrunk, None)), diagnosis }),
         headline: count_failures(seeds, seeds, 1),
         command: Some(format!("make simulate MODULE={stage} SCENARIO={STORE}/{stage}.toml")),
         ..FailedRound::default()
     };
 
-    let layout = Layout { columns: None, time: "10:24:31".into(), address: "127.0.0.1:3001" };
-    let parts = [Part::Evidence, Part::Clues, Part::Footer];
+    let layout = ScreenLayout { columns: None, time: "10:24:31".into(), address: "127.0.0.1:3001" };
+    let parts = [FailurePart::Evidence, FailurePart::Clues, FailurePart::Footer];
     strip_str(&parts.map(|part| layout.failure(&failed, part, Some(hints))).concat()).to_string()
 }

@@ -20,13 +20,13 @@ use world::checker::Verdict;
 
 use super::compiler_warnings;
 use crate::assessment::Diagnosis;
-use crate::command::subprocess::updates::SearchResult;
+use crate::command::subprocess::updates::ShrinkResult;
 
 /// About this many lines above the footer stay in view on a small terminal. A cause that they quote isn't repeated.
 const VISIBLE_LINES: usize = 12;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Part {
+pub enum FailurePart {
     Evidence,
     Clues,
     Footer,
@@ -37,7 +37,7 @@ pub struct FailedRound {
     /// Lines that introduce the run, such as the description of its race.
     pub notes: String,
     /// `None` if no single run has failed.
-    pub run: Option<FailedRun>,
+    pub run: Option<ShownRun>,
     /// The scenario of that run, if it has been shrunk.
     pub scenario: Option<String>,
     /// The output of a rule test that fails. Its first paragraph states the rule.
@@ -55,10 +55,10 @@ pub struct FailedRound {
 }
 
 #[derive(Debug, Clone)]
-pub struct FailedRun {
+pub struct ShownRun {
     pub seed: u64,
     /// `None` unless the run is the result of shrinking the seed's run.
-    pub search: Option<SearchResult>,
+    pub search: Option<ShrinkResult>,
     pub diagnosis: Diagnosis,
 }
 
@@ -75,7 +75,7 @@ impl FailedRound {
     pub fn clues(&self) -> String {
         let (rule, steps) = self.rule_and_steps();
         let warnings = compiler_warnings::in_brief(&self.compiler_output);
-        let Some(FailedRun { diagnosis, .. }) = &self.run else {
+        let Some(ShownRun { diagnosis, .. }) = &self.run else {
             return paragraphs(&[&steps, rule, &warnings]);
         };
 
@@ -102,7 +102,7 @@ impl FailedRound {
     pub fn clues_for_page(&self) -> String {
         let (rule, steps) = self.rule_and_steps();
         let mut mistakes = String::new();
-        if let Some(FailedRun { diagnosis, .. }) = &self.run {
+        if let Some(ShownRun { diagnosis, .. }) = &self.run {
             mistakes.extend(diagnosis.causes.iter().map(|cause| cause.row()));
             mistakes += &diagnosis.clues;
         }
@@ -119,7 +119,7 @@ impl FailedRound {
     }
 }
 
-impl FailedRun {
+impl ShownRun {
     /// A sentence such as `The smallest run is invalid: 1 of 1 value was lost.`
     pub fn verdict(&self) -> String {
         let run = match self.search {
@@ -136,7 +136,7 @@ impl FailedRun {
 
     /// The size of the smallest run. It says which faults the failure needs, even if they have scrolled away.
     pub fn describe_search(&self) -> Option<String> {
-        let SearchResult { size, is_cut_short, reliability } = self.search.as_ref()?;
+        let ShrinkResult { size, is_cut_short, reliability } = self.search.as_ref()?;
         let mut text = format!("Seed {} shrinks to {size}.", self.seed);
         if *is_cut_short {
             text += " The search was cut short, so a smaller run may exist.";

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::Serialize;
 use world::text::counted;
 
-use super::failed_round::{FailedRound, Part};
+use super::failed_round::{FailedRound, FailurePart};
 
 /// A round's result so far, ready to display.
 #[derive(Debug, Clone)]
@@ -52,7 +52,7 @@ pub trait Observer {
     fn found(&self, outcome: &RoundOutcome);
 
     /// One more `part` of a failure is known. Both the web page and the terminal show it.
-    fn explained(&self, failed: &FailedRound, part: Part);
+    fn explained(&self, failed: &FailedRound, part: FailurePart);
 }
 
 /// The headline for a sweep with failures, such as `2 of 50 runs are not valid; the first is seed 7.`

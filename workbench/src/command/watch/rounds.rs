@@ -18,7 +18,7 @@ use super::authors::Change;
 use super::changes::{FileChanges, announcement};
 use super::curriculum::Curriculum;
 use super::enter::on_enter;
-use super::failed_round::{FailedRound, Part};
+use super::failed_round::{FailedRound, FailurePart};
 use super::interruption::Interruption;
 use super::lab::Lab;
 use super::page::WatchPage;
@@ -272,7 +272,7 @@ impl Observer for Observers<'_> {
         self.page.found(outcome);
     }
 
-    fn explained(&self, failed: &FailedRound, part: Part) {
+    fn explained(&self, failed: &FailedRound, part: FailurePart) {
         self.page.found(&RoundOutcome::failed(failed.clone()));
         let _ = self.progress.suspend(|| self.screen.failure(failed, part, self.hints));
     }

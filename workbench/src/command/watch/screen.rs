@@ -10,7 +10,7 @@ use rustix::termios::tcgetwinsize;
 use world::error::Error;
 use world::text::wrap_to;
 
-use super::failed_round::{FailedRound, Part};
+use super::failed_round::{FailedRound, FailurePart};
 use super::round_outcome::{RoundKind, RoundOutcome};
 
 /// The width of prose in a pipe.
@@ -24,7 +24,7 @@ pub struct Screen {
 }
 
 /// Everything besides a round's result that its text depends on.
-pub struct Layout<'a> {
+pub struct ScreenLayout<'a> {
     /// The terminal's width, or `None` for a pipe.
     pub columns: Option<usize>,
     /// The time of day.
@@ -39,9 +39,9 @@ impl Screen {
         (size.ws_col > 0 && size.ws_row > 0).then_some((size.ws_col.into(), size.ws_row.into()))
     }
 
-    fn layout(&self) -> Layout<'_> {
+    fn layout(&self) -> ScreenLayout<'_> {
         let columns = self.size().map(|(columns, _)| columns);
-        Layout {
+        ScreenLayout {
             columns,
             time: Local::now().format("%H:%M:%S").to_string(),
             address: &self.address,
@@ -67,10 +67,10 @@ impl Screen {
     pub fn failure(
         &self,
         failed: &FailedRound,
-        part: Part,
+        part: FailurePart,
         hints: Option<&str>,
     ) -> Result<(), Error> {
-        if part == Part::Evidence {
+        if part == FailurePart::Evidence {
             self.clear()?;
         }
         print(&self.layout().failure(failed, part, hints))
@@ -86,13 +86,13 @@ impl Screen {
     }
 }
 
-impl Layout<'_> {
+impl ScreenLayout<'_> {
     /// The text of one part of a failure. `hints` is the location of the chapter's hints.
-    pub fn failure(&self, failed: &FailedRound, part: Part, hints: Option<&str>) -> String {
+    pub fn failure(&self, failed: &FailedRound, part: FailurePart, hints: Option<&str>) -> String {
         match part {
-            Part::Evidence => self.prose(&failed.evidence()),
-            Part::Clues => self.prose(&failed.clues()),
-            Part::Footer => self.footer(failed, hints),
+            FailurePart::Evidence => self.prose(&failed.evidence()),
+            FailurePart::Clues => self.prose(&failed.clues()),
+            FailurePart::Footer => self.footer(failed, hints),
         }
     }
 
@@ -178,17 +178,18 @@ mod tests {
 
     #[test]
     fn a_narrow_terminal_wraps_prose_but_not_the_command() {
-        let layout = Layout { columns: Some(20), time: "10:24:31".into(), address: "localhost:1" };
+        let layout =
+            ScreenLayout { columns: Some(20), time: "10:24:31".into(), address: "localhost:1" };
         let failed = FailedRound {
             notes: "All nodes restart after a write.".into(),
             command: Some("make simulate MODULE=mine SEED=1".into()),
             ..FailedRound::default()
         };
         assert_eq!(
-            layout.failure(&failed, Part::Evidence, None),
+            layout.failure(&failed, FailurePart::Evidence, None),
             "All nodes restart\nafter a write.\n\n"
         );
-        let footer = layout.failure(&failed, Part::Footer, None);
+        let footer = layout.failure(&failed, FailurePart::Footer, None);
         assert!(footer.contains(": make simulate MODULE=mine SEED=1\n"), "{footer}");
     }
 }

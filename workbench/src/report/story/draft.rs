@@ -160,7 +160,7 @@ fn failing_results(info: &RunInfo, history: &History) -> Results {
 }
 
 /// What the checks have found in a run.
-struct Diagnosis {
+struct CheckFindings {
     violation: Option<FirstViolation>,
     /// The first finding of an invalid run.
     finding: Option<Finding>,
@@ -168,8 +168,8 @@ struct Diagnosis {
     txn_keys: Vec<String>,
 }
 
-impl Diagnosis {
-    fn of(info: &RunInfo, history: &History) -> Diagnosis {
+impl CheckFindings {
+    fn of(info: &RunInfo, history: &History) -> CheckFindings {
         let mut results = None;
         let mut explanation = Explanation::default();
         if info.outcome == RunOutcome::Invalid {
@@ -179,7 +179,7 @@ impl Diagnosis {
         }
 
         let first_paragraph = explanation.paragraphs(&info.partitions).next();
-        Diagnosis {
+        CheckFindings {
             violation: FirstViolation::of(info, history, results.as_ref(), &explanation),
             finding: results.and_then(|results| results.findings().first().copied()),
             txn_keys: first_paragraph.iter().flat_map(calls::keys_named_in).collect(),
@@ -198,7 +198,7 @@ fn server_messages(message_window: &MessageWindow) -> Vec<&Message> {
 impl<'a> Source<'a> {
     fn new(message_window: &'a MessageWindow, history: &'a History) -> Source<'a> {
         let info = &message_window.info;
-        let Diagnosis { violation, finding, txn_keys } = Diagnosis::of(info, history);
+        let CheckFindings { violation, finding, txn_keys } = CheckFindings::of(info, history);
 
         let mut failing = vec![];
         let mut symptoms = vec![];

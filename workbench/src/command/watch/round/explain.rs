@@ -7,11 +7,11 @@ use tokio::time::{Instant, timeout};
 use world::error::Error;
 use world::text::counted;
 
-use super::runs::Rerun;
+use super::runs::SeedRerun;
 use super::{Build, Round};
 use crate::assessment::{Diagnosis, Swept};
 use crate::command::shrinking::SHRINK_FURTHER;
-use crate::command::watch::failed_round::{FailedRound, FailedRun, Part};
+use crate::command::watch::failed_round::{FailedRound, FailurePart, ShownRun};
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, count_failures};
 use crate::command::watch::subject::WatchSubject;
 use crate::output::seed_outcome::SeedOutcome;
@@ -23,7 +23,7 @@ const COUNTING_TIME: Duration = Duration::from_secs(2);
 pub(super) struct Explained<'a> {
     pub failed: FailedRound,
     /// The command that is drawing the run's report, if there will be one.
-    pub rerun: Option<Rerun<'a>>,
+    pub rerun: Option<SeedRerun<'a>>,
 }
 
 impl<O: Observer> Round<'_, O> {
@@ -42,14 +42,14 @@ impl<O: Observer> Round<'_, O> {
         loop {
             let mut explained = self.explain(&failing, build).await?;
             let failed = &mut explained.failed;
-            self.observer.explained(failed, Part::Evidence);
+            self.observer.explained(failed, FailurePart::Evidence);
 
             // After a run that would never have finished, the rule tests and the other seeds would probably hang too.
             let should_continue = !failing.is_endless && !self.interruption.is_requested();
             if should_continue {
                 failed.broken_rule = self.assessor().find_broken_rule().await?;
             }
-            self.observer.explained(failed, Part::Clues);
+            self.observer.explained(failed, FailurePart::Clues);
 
             if should_continue && !time_left.is_zero() {
                 let start = Instant::now();
@@ -74,7 +74,7 @@ impl<O: Observer> Round<'_, O> {
     /// Shows a failure's footer, and then waits for its report.
     pub(super) async fn conclude(&self, explained: Explained<'_>) -> Result<RoundOutcome, Error> {
         let Explained { failed, rerun } = explained;
-        self.observer.explained(&failed, Part::Footer);
+        self.observer.explained(&failed, FailurePart::Footer);
         if self.interruption.is_requested() {
             return Err(Error::Interrupted);
         }
@@ -155,7 +155,7 @@ impl<O: Observer> Round<'_, O> {
         &self,
         mut failed: FailedRound,
         failing: &SeedOutcome,
-        mut shrunk: Rerun<'a>,
+        mut shrunk: SeedRerun<'a>,
     ) -> Result<Explained<'a>, Error> {
         let scenario = self.latest().join("scenario.toml");
         failed.scenario = fs::read_to_string(&scenario).ok();
@@ -175,8 +175,7 @@ impl<O: Observer> Round<'_, O> {
         });
         shrunk.warnings.retain(|warning| !diagnosis.clues.contains(warning));
         diagnosis.clues += &shrunk.warnings.concat();
-        failed.run =
-            Some(FailedRun { seed: failing.seed, search: shrunk.search.take(), diagnosis });
+        failed.run = Some(ShownRun { seed: failing.seed, search: shrunk.search.take(), diagnosis });
         Ok(Explained { failed, rerun: Some(shrunk) })
     }
 
@@ -193,7 +192,7 @@ impl<O: Observer> Round<'_, O> {
                 &format!("The run can't be shown: {}\n", rerun.why_undiagnosed().await?);
             return Ok(without_rerun(failed, failing));
         };
-        failed.run = Some(FailedRun { seed: failing.seed, search: None, diagnosis });
+        failed.run = Some(ShownRun { seed: failing.seed, search: None, diagnosis });
         Ok(Explained { failed, rerun: Some(rerun) })
     }
 }
@@ -201,6 +200,6 @@ impl<O: Observer> Round<'_, O> {
 /// Explains a failure with no more than the sweep knows about it.
 pub(super) fn without_rerun<'a>(mut failed: FailedRound, failing: &SeedOutcome) -> Explained<'a> {
     let diagnosis = Diagnosis::of_outcome(failing);
-    failed.run = Some(FailedRun { seed: failing.seed, search: None, diagnosis });
+    failed.run = Some(ShownRun { seed: failing.seed, search: None, diagnosis });
     Explained { failed, rerun: None }
 }

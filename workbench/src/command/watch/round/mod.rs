@@ -16,7 +16,7 @@ use world::error::Error;
 use world::text::wrap;
 
 use super::curriculum::{NextChallenge, RoundSetup};
-use super::failed_round::{FailedRound, Part};
+use super::failed_round::{FailedRound, FailurePart};
 use super::interruption::Interruption;
 use super::round_outcome::{Observer, RoundOutcome};
 use super::subject::WatchSubject;
@@ -110,7 +110,7 @@ impl<O: Observer> Round<'_, O> {
             }
             _ => return RoundOutcome::broken(&failure.headline(), failure.details()),
         }
-        for part in [Part::Evidence, Part::Clues, Part::Footer] {
+        for part in [FailurePart::Evidence, FailurePart::Clues, FailurePart::Footer] {
             self.observer.explained(&failed, part);
         }
         RoundOutcome::failed(failed)

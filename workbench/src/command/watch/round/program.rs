@@ -8,7 +8,7 @@ use super::Round;
 use super::explain::Explained;
 use crate::assessment::{Assessment, Failure, Swept};
 use crate::command::stale_program;
-use crate::command::watch::failed_round::{FailedRound, FailedRun, Part};
+use crate::command::watch::failed_round::{FailedRound, FailurePart, ShownRun};
 use crate::command::watch::program::WatchedProgram;
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome};
 
@@ -58,12 +58,12 @@ impl<O: Observer> Round<'_, O> {
 
         let headline = format!("Seed {seed} was valid in the sweep, but not when it ran again.");
         let failed = FailedRound {
-            run: Some(FailedRun { seed, search: None, diagnosis }),
+            run: Some(ShownRun { seed, search: None, diagnosis }),
             command: Some(self.assessor().reproduce(seed)),
             ..self.failed_round(headline, None)
         };
-        self.observer.explained(&failed, Part::Evidence);
-        self.observer.explained(&failed, Part::Clues);
+        self.observer.explained(&failed, FailurePart::Evidence);
+        self.observer.explained(&failed, FailurePart::Clues);
         self.conclude(Explained { failed, rerun: Some(rerun) }).await
     }
 }

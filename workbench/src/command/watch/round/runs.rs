@@ -14,7 +14,7 @@ use crate::assessment::Diagnosis;
 use crate::command::status_line::status_message;
 use crate::command::subprocess::child::{self, Finished};
 use crate::command::subprocess::stage_program::from_seed;
-use crate::command::subprocess::updates::{self, SearchResult, Update};
+use crate::command::subprocess::updates::{self, ShrinkResult, Update};
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome};
 use crate::output::run_info::RunInfo;
 use crate::report::REPORT;
@@ -23,15 +23,15 @@ use crate::simulation::warnings::unnoticed_mistakes;
 use crate::store::Store;
 
 /// A `test` or `shrink` command that has judged its run, but may still be drawing the report. Dropping this kills it.
-pub(super) struct Rerun<'a> {
+pub(super) struct SeedRerun<'a> {
     pub warnings: Vec<String>,
-    pub search: Option<SearchResult>,
+    pub search: Option<ShrinkResult>,
     /// `None` if the run is valid, or if the command has failed.
     pub diagnosis: Option<Diagnosis>,
     pub exit: Pin<Box<dyn Future<Output = Result<Finished, Error>> + 'a>>,
 }
 
-impl Rerun<'_> {
+impl SeedRerun<'_> {
     fn add(&mut self, update: Update) {
         match update {
             Update::Warned(warning) => self.warnings.push(warning),
@@ -51,13 +51,13 @@ impl Rerun<'_> {
 }
 
 impl<O: Observer> Round<'_, O> {
-    pub(super) async fn rerun(&self, flags: &[String], seed: u64) -> Result<Rerun<'_>, Error> {
+    pub(super) async fn rerun(&self, flags: &[String], seed: u64) -> Result<SeedRerun<'_>, Error> {
         self.observer.doing(&format!("running seed {seed} again for its report"));
         self.start("test", from_seed(flags, seed)).await
     }
 
     /// Shrinks a seed of the sweep. After Ctrl-C, the result is the smallest run so far.
-    pub(super) async fn shrink(&self, seed: u64) -> Result<Rerun<'_>, Error> {
+    pub(super) async fn shrink(&self, seed: u64) -> Result<SeedRerun<'_>, Error> {
         self.observer.doing(&format!("shrinking seed {seed}"));
         let flags = [from_seed(self.flags(), seed), self.jobs.words()].concat();
         self.interruption.set_shrinking(true);
@@ -67,7 +67,7 @@ impl<O: Observer> Round<'_, O> {
     }
 
     /// Starts a command, and shows its progress until it has diagnosed its run or has exited.
-    async fn start(&self, name: &str, mut flags: Vec<String>) -> Result<Rerun<'_>, Error> {
+    async fn start(&self, name: &str, mut flags: Vec<String>) -> Result<SeedRerun<'_>, Error> {
         // If the command stores no run, an earlier run must not be mistaken for its result.
         let _ = fs::remove_file(self.latest());
         flags.extend(["--store".to_owned(), self.subject.store().to_string_lossy().into_owned()]);
@@ -90,7 +90,7 @@ impl<O: Observer> Round<'_, O> {
                 .await
         });
 
-        let mut rerun = Rerun { warnings: vec![], search: None, diagnosis: None, exit };
+        let mut rerun = SeedRerun { warnings: vec![], search: None, diagnosis: None, exit };
         while rerun.diagnosis.is_none() {
             tokio::select! {
                 biased;
@@ -110,7 +110,7 @@ impl<O: Observer> Round<'_, O> {
     }
 
     /// Waits until the command has exited, and returns its run's report, if it has one.
-    pub(super) async fn report(&self, rerun: Rerun<'_>) -> Result<Option<Vec<u8>>, Error> {
+    pub(super) async fn report(&self, rerun: SeedRerun<'_>) -> Result<Option<Vec<u8>>, Error> {
         self.observer.doing("drawing the report");
         rerun.exit.await?;
         let path = self.latest().join(REPORT);
@@ -118,7 +118,7 @@ impl<O: Observer> Round<'_, O> {
     }
 
     /// An outcome with the report of a seed that was valid in the sweep. The caller adds the headline.
-    pub(super) async fn valid_run(&self, rerun: Rerun<'_>) -> Result<RoundOutcome, Error> {
+    pub(super) async fn valid_run(&self, rerun: SeedRerun<'_>) -> Result<RoundOutcome, Error> {
         let report = self.report(rerun).await?;
         let text = remarks(&Store::folder(&self.latest()));
         Ok(RoundOutcome { report, ..RoundOutcome::of(RoundKind::Valid, "", text) })

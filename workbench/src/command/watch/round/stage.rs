@@ -14,7 +14,7 @@ use super::{Build, Round};
 use crate::assessment::{Assessment, CHECKPOINT_NOTE, Failure, MissedCheckpoint, ProgressListener};
 use crate::command::subprocess::child::Finished;
 use crate::command::subprocess::stage_program::StageProgram;
-use crate::command::watch::failed_round::{FailedRound, Part};
+use crate::command::watch::failed_round::{FailedRound, FailurePart};
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took};
 
 /// A longer build probably includes the workbench, which depends on crates that a stage can reconfigure, such as tokio.
@@ -84,7 +84,7 @@ impl<O: Observer> Round<'_, O> {
             self.whole_run(failed, &missed.outcome, &assessor.flags_of(&missed.checkpoint)).await?
         };
         let failed = &mut explained.failed;
-        self.observer.explained(failed, Part::Evidence);
+        self.observer.explained(failed, FailurePart::Evidence);
 
         // An unfinished server breaks rules that have nothing to do with its checkpoint. But if the nodes contradict
         // each other, a broken rule is the likely cause.
@@ -96,7 +96,7 @@ impl<O: Observer> Round<'_, O> {
             _ => missed.requirement(),
         };
         failed.checkpoint = Some(description.to_owned());
-        self.observer.explained(failed, Part::Clues);
+        self.observer.explained(failed, FailurePart::Clues);
         self.conclude(explained).await
     }
 }
