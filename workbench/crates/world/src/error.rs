@@ -9,6 +9,8 @@ pub const NO_VERDICT: u8 = 255;
 /// Maelstrom's exit status for invalid arguments.
 pub const WRONG_ARGUMENTS: u8 = 254;
 
+const PARAGRAPH_BREAK: &str = "\n\n";
+
 /// Why a command failed or a run has no verdict. `Display` gives the message for the user.
 #[derive(Debug)]
 pub enum Error {
@@ -30,18 +32,20 @@ pub enum Error {
     },
     /// The nodes sent far more messages than the workload can explain.
     Storm {
-        /// How many were sent, as in "more than 100500 at one moment, and no end in sight".
+        /// How many were sent, as in "more than 100500 at one moment, and no end in sight". Paragraphs about
+        /// the cause may follow.
         what: String,
         /// A sample of the messages, one per line.
         messages: Vec<String>,
     },
-    /// A simulated node blocks the thread.
+    /// A simulated node blocks the thread, or the nodes have exceeded a limit on their resources. Such a run is too
+    /// expensive to repeat.
     Stalled {
         /// The node, if it is known.
         node: Option<String>,
         /// For how many seconds the run made little or no progress.
         seconds: u64,
-        /// The last delivered messages, one per line.
+        /// The last delivered messages, one per line. An explanation of several paragraphs may precede them.
         messages: Vec<String>,
     },
     /// The user asked for something invalid or unsupported. The text says why, and what to do instead.
@@ -55,6 +59,20 @@ impl Error {
     pub fn path(verb: &str, path: impl Into<PathBuf>) -> impl FnOnce(io::Error) -> Error {
         let doing = format!("{verb} {}", path.into().display());
         move |source| Error::System { doing, source }
+    }
+
+    /// Makes an [`Error::Stalled`] that says `what` has happened, and then gives the `details`. The released variant has
+    /// no field for them, so they precede the messages.
+    #[doc(hidden)]
+    pub fn stalled(
+        node: Option<String>,
+        seconds: u64,
+        what: &str,
+        details: &str,
+        mut messages: Vec<String>,
+    ) -> Error {
+        messages.insert(0, format!("{what}{PARAGRAPH_BREAK}{details}"));
+        Error::Stalled { node, seconds, messages }
     }
 
     /// Whether `text` looks like the message of an [`Error::System`]. Use this on the output of another process.
@@ -82,33 +100,53 @@ impl fmt::Display for Error {
             Error::Interrupted => f.write_str("interrupted"),
             Error::Asked(why) => f.write_str(why),
             Error::System { doing, source } => write!(f, "could not {doing}: {source}"),
-            Error::Storm { what, messages } => {
-                write!(f, "a storm of messages: {what}\n\nSome of the messages in flight:")?;
-                messages.iter().try_for_each(|message| write!(f, "\n  {message}"))?;
-                f.write_str(
-                    "\n\nDoes a node forward values that it has already seen, retry without a backoff, or\n\
-                     respond to every reply with another request? Maelstrom has no such limit.",
-                )
-            }
-            Error::Stalled { node, seconds, messages } => {
-                let who = node
-                    .as_ref()
-                    .map_or("a task of some node".into(), |node| format!("a handler of {node}"));
-                write!(
-                    f,
-                    "hardly anything happened for {seconds} s: {who} is blocking the thread\n\n\
-                    Look for an infinite loop, a mutex that is locked twice, or a\n\
-                    blocking call such as std::thread::sleep (use tokio::time::sleep).\n\n\
-                    The last messages delivered:"
-                )?;
-                messages.iter().try_for_each(|message| write!(f, "\n  {message}"))
-            }
+            Error::Storm { what, messages } => write_storm(f, what, messages),
+            Error::Stalled { node, seconds, messages } => match messages.split_first() {
+                Some((explanation, delivered)) if explanation.contains(PARAGRAPH_BREAK) => {
+                    f.write_str(explanation)?;
+                    write_delivered(f, delivered)
+                }
+                _ => {
+                    write_unexplained_stall(f, node.as_deref(), *seconds)?;
+                    write_delivered(f, messages)
+                }
+            },
             Error::Node { node, what, recent_output } => {
                 write!(f, "{node} {what}")?;
                 recent_output.iter().try_for_each(|(stream, lines)| write_lines(f, stream, lines))
             }
         }
     }
+}
+
+fn write_storm(f: &mut fmt::Formatter<'_>, what: &str, messages: &[String]) -> fmt::Result {
+    const USUAL_CAUSES: &str = "Does a node forward values that it has already seen, retry without a backoff, or\n\
+        respond to every reply with another request? Maelstrom has no such limit.";
+    let (count, causes) = what.split_once(PARAGRAPH_BREAK).unwrap_or((what, USUAL_CAUSES));
+    write!(f, "a storm of messages: {count}\n\nSome of the messages in flight:")?;
+    messages.iter().try_for_each(|message| write!(f, "\n  {message}"))?;
+    write!(f, "\n\n{causes}")
+}
+
+fn write_unexplained_stall(
+    f: &mut fmt::Formatter<'_>,
+    node: Option<&str>,
+    seconds: u64,
+) -> fmt::Result {
+    let who = node.map_or("a task of some node".into(), |node| format!("a handler of {node}"));
+    write!(
+        f,
+        "hardly anything happened for {seconds} s: {who} is blocking the thread\n\n\
+        Look for an infinite loop, a mutex that is locked twice, or a\n\
+        blocking call such as std::thread::sleep (use tokio::time::sleep)."
+    )
+}
+
+fn write_delivered(f: &mut fmt::Formatter<'_>, messages: &[String]) -> fmt::Result {
+    if !messages.is_empty() {
+        f.write_str("\n\nThe last messages delivered:")?;
+    }
+    messages.iter().try_for_each(|message| write!(f, "\n  {message}"))
 }
 
 fn write_lines(f: &mut fmt::Formatter<'_>, stream: &str, lines: &[String]) -> fmt::Result {
