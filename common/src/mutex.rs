@@ -1,7 +1,9 @@
 //! A mutex without poisoning. `parking_lot` has such a mutex too, but we don't want the stages to depend on that crate.
 
+use std::panic::Location;
 use std::sync::{MutexGuard, PoisonError, TryLockError};
 
+use crate::runtime::monitor::{MonitorEvent, report};
 use crate::view::check_effect;
 
 /// The standard library's mutex, except that [`lock`](Mutex::lock) returns the guard instead of a `Result`.
@@ -59,17 +61,23 @@ impl<T> Mutex<T> {
 
     /// Blocks until the mutex is free, and locks it until the guard is dropped. Never fails.
     ///
-    /// A thread that already holds the guard must not lock again: it would deadlock.
+    /// A thread that already holds the guard must not lock again: it would deadlock. A simulation then names the
+    /// line of the second call.
+    #[track_caller]
     pub fn lock(&self) -> MutexGuard<'_, T> {
-        self.0.try_lock().unwrap_or_else(|error| self.wait_for_lock(error))
+        match self.0.try_lock() {
+            Ok(guard) => guard,
+            Err(TryLockError::Poisoned(poisoned)) => poisoned.into_inner(),
+            Err(TryLockError::WouldBlock) => self.wait_for_lock(Location::caller()),
+        }
     }
 
     #[cold]
-    fn wait_for_lock<'a>(&'a self, error: TryLockError<MutexGuard<'a, T>>) -> MutexGuard<'a, T> {
-        if let TryLockError::Poisoned(poisoned) = error {
-            return poisoned.into_inner();
-        }
+    fn wait_for_lock(&self, caller: &'static Location) -> MutexGuard<'_, T> {
         check_effect("lock a mutex twice");
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        report(MonitorEvent::WaitForLock(caller));
+        let guard = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        report(MonitorEvent::Locked);
+        guard
     }
 }
