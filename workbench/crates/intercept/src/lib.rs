@@ -15,13 +15,16 @@
 //! crate checks at run time that it works. Nothing is intercepted on other platforms. Interception is also disabled for
 //! fuzzing, because the sanitizer needs its own definition of `pthread_create`.
 //!
-//! All of the workspace's `unsafe` code is in `libc_functions.rs`. The workbench tests it through
-//! simulations, in `tests/standard_library.rs` and `tests/processes/unsimulated.rs`.
+//! All of the workspace's `unsafe` code is in `libc_functions.rs` and `allocator.rs`. The workbench tests it through
+//! simulations, in `tests/standard_library.rs`, `tests/processes/unsimulated.rs` and `tests/verdicts/runaways.rs`.
 
 #![warn(missing_docs)]
 #![deny(unsafe_code)]
 #![allow(unexpected_cfgs, reason = "cargo-fuzz sets `fuzzing`")]
 
+#[cfg(all(unix, feature = "mimalloc"))]
+#[allow(unsafe_code)]
+mod allocator;
 #[cfg(all(
     any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"),
     any(target_arch = "x86_64", target_arch = "aarch64"),
@@ -30,11 +33,16 @@
 ))]
 #[allow(unsafe_code)]
 mod libc_functions;
+#[allow(dead_code, reason = "some programs have no counting allocator")]
+pub mod memory;
 
 use std::cell::{Cell, OnceCell};
 use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
+
+#[cfg(all(unix, feature = "mimalloc"))]
+pub use self::allocator::CountingAllocator;
 
 /// Handles a thread's intercepted calls. Interception is suspended while these methods run.
 pub trait System {

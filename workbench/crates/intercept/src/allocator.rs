@@ -1,0 +1,40 @@
+//! The global allocator that feeds the counters of [`memory`].
+
+use std::alloc::{GlobalAlloc, Layout};
+
+use mimalloc::MiMalloc;
+
+use crate::memory;
+
+/// mimalloc, with a count of each thread's memory.
+#[derive(Debug)]
+pub struct CountingAllocator;
+
+// SAFETY: Every call is passed on to mimalloc unchanged. Counting never unwinds, and happens outside of mimalloc, so a
+// growth check may allocate.
+unsafe impl GlobalAlloc for CountingAllocator {
+    unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
+        memory::add(layout.size());
+        // SAFETY: Our caller upholds the same contract.
+        unsafe { MiMalloc.alloc(layout) }
+    }
+
+    unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
+        memory::add(layout.size());
+        // SAFETY: Our caller upholds the same contract.
+        unsafe { MiMalloc.alloc_zeroed(layout) }
+    }
+
+    unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
+        memory::subtract(layout.size());
+        // SAFETY: Our caller upholds the same contract.
+        unsafe { MiMalloc.dealloc(block, layout) }
+    }
+
+    unsafe fn realloc(&self, block: *mut u8, layout: Layout, new_size: usize) -> *mut u8 {
+        memory::subtract(layout.size());
+        memory::add(new_size);
+        // SAFETY: Our caller upholds the same contract.
+        unsafe { MiMalloc.realloc(block, layout, new_size) }
+    }
+}
