@@ -4,6 +4,7 @@ use std::io::{self, Write};
 use std::sync::Arc;
 
 use common::Mutex;
+use runner::system::uncounted;
 
 /// The text of a journal. Clones share the same buffer, so one thread can write the text and another can read it.
 #[derive(Clone, Default)]
@@ -18,7 +19,8 @@ impl InMemory {
 
 impl Write for InMemory {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.lock().write(bytes)
+        // The journal's memory doesn't count against the nodes.
+        uncounted(|| self.0.lock().write(bytes))
     }
 
     fn flush(&mut self) -> io::Result<()> {

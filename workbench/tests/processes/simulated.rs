@@ -141,8 +141,7 @@ fn a_sweep_leaves_a_page_and_is_in_the_index() {
 fn a_real_sleep_is_distinguished_from_a_simulated_wait() {
     let sleeping = simulation("test -w echo --node-count 1 --rate 100 --time-limit 12");
     let sleeping = sleeping.with(|command, _| command.env(RUN_AS_SIMULATION, "sleeps"));
-    let words =
-        ["a handler of n0 is blocking the thread", "blocking call such as std::thread::sleep"];
+    let words = ["n0 is blocking the thread", "std::thread::sleep"];
     sleeping.run().fails(255, &words);
 }
 

@@ -32,6 +32,7 @@ crate::tests![
     an_existing_file_that_a_nodes_process_renames_is_kept,
     a_node_whose_process_exits_is_named,
     a_node_that_sleeps_in_its_process_is_named,
+    a_second_lock_in_a_process_is_located,
     a_long_stretch_of_timers_without_messages_is_not_a_stall,
     the_limit_on_open_files_is_raised_for_the_processes_of_nodes,
     a_process_that_cannot_be_started_is_not_blamed_on_its_node,
@@ -97,6 +98,10 @@ impl Handler for Counts {
             "sleeps" => loop {
                 std::thread::park();
             },
+            "locks twice" => {
+                let mutex = common::Mutex::new(0);
+                json!(*mutex.lock() + *mutex.lock())
+            }
             "loops" => {
                 self.node.log("loops");
                 loop {
@@ -254,11 +259,15 @@ fn a_node_whose_process_exits_is_named() {
 const KILLED_ECHO: &str = "test -w echo --node-count 1 --faults kill --log-stderr";
 
 fn a_node_that_loops_in_its_process_is_named() {
-    counting("loops", KILLED_ECHO).run().fails(255, &["a handler of n0 is blocking"]);
+    counting("loops", KILLED_ECHO).run().fails(255, &["n0 is blocking"]);
 }
 
 fn a_node_that_sleeps_in_its_process_is_named() {
-    counting("sleeps", KILLED_ECHO).run().fails(255, &["a handler of n0 is blocking"]);
+    counting("sleeps", KILLED_ECHO).run().fails(255, &["n0 is blocking"]);
+}
+
+fn a_second_lock_in_a_process_is_located() {
+    counting("locks twice", KILLED_ECHO).run().fails(255, &["n0 is stuck", "statics.rs:"]);
 }
 
 /// The event loop doesn't run during these timers, but virtual time advances.

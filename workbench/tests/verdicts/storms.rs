@@ -141,6 +141,6 @@ fn a_handler_that_blocks_the_thread_is_detected() {
     assert!(is_recipient && last.contains("\"type\":\"broadcast\""), "{last}");
     let text = error.to_string();
     assert!(text.starts_with("hardly anything happened for 5 s: "), "{text}");
-    assert!(text.contains(&format!("a handler of {node} is blocking the thread")), "{text}");
-    assert!(text.lines().take(3).all(|line| line.len() <= 80), "{text}");
+    assert!(text.contains(&format!("{node} is blocking the thread")), "{text}");
+    assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
 }

@@ -15,6 +15,7 @@ use world::record::claims::ClaimLog;
 
 use self::usage::Usage;
 use super::recent_lines::Pending;
+use super::runaway::Runaway;
 use super::{Backlogged, NodeEvent};
 
 pub mod usage {
@@ -37,6 +38,8 @@ impl Processes {
     pub fn set_paused_together(&self, _: &[usize], _: bool) {}
     pub fn starved(&mut self, _: impl Fn(usize) -> bool) -> Duration { match self.never {} }
     pub fn usage(&self, _: Duration, _: Duration) -> Option<Usage> { match self.never {} }
+    pub(crate) fn check_memory(&mut self, _: u64) -> Option<Runaway> { match self.never {} }
+    pub fn find_busy_waiting(&mut self, _: impl Fn(usize) -> bool) -> Option<String> { match self.never {} }
     pub fn longest_backlog(&self) -> Duration { match self.never {} }
     pub fn disk(&self, _: usize) -> PathBuf { match self.never {} }
     pub async fn next(&mut self) -> NodeEvent { match self.never {} }

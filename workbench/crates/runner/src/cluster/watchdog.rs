@@ -13,6 +13,7 @@ use world::names::NodeNames;
 use world::network::Envelope;
 
 use super::processes::usage::Usage;
+use super::vitals::Vitals;
 
 /// Counts the event loop's iterations, and remembers its last deliveries. Clones share this state.
 #[derive(Debug, Clone, Default)]
@@ -33,6 +34,8 @@ pub struct Watchdog {
     has_called_service: Arc<AtomicBool>,
     /// The error that prevents the simulation of a node, such as a process that failed to start.
     cannot_simulate: Arc<Mutex<Option<Error>>>,
+    busy_waiting: Arc<Mutex<Option<String>>>,
+    pub(crate) vitals: Arc<Vitals>,
 }
 
 /// A delay in a run with real processes, caused by the workbench or the machine.
@@ -67,6 +70,7 @@ impl Watchdog {
     /// Turns stall detection off at the end of the run, because writing the history may take a while.
     pub fn end(&self) {
         self.over.store(true, Ordering::Relaxed);
+        self.vitals.end_run();
     }
 
     /// Suspends stall detection during slow work in the workbench itself, such as reading the whole history.
@@ -107,7 +111,16 @@ impl Watchdog {
 
     /// The node that is running now. `None` while the workbench itself or a task from `tokio::spawn` is running.
     pub fn current_node(&self) -> Option<usize> {
-        self.current_node.load(Ordering::Relaxed).checked_sub(1)
+        self.current_node
+            .load(Ordering::Relaxed)
+            .checked_sub(1)
+            .or_else(|| self.vitals.node_in_step())
+    }
+
+    /// Records that one of a node's tasks is about to be polled, or has been polled.
+    #[doc(hidden)]
+    pub fn observe(&self, node: usize, is_running: bool) {
+        if is_running { self.vitals.start_step(node) } else { self.vitals.end_step() }
     }
 
     /// Calls `wait`. Until it returns, the watchdog reports that the simulation is waiting for `process`.
@@ -141,6 +154,16 @@ impl Watchdog {
 
     pub(crate) fn set_delay(&self, delay: Delay) {
         *self.delay.lock() = Some(delay);
+    }
+
+    /// If real nodes seem to busy-wait, a paragraph that names them.
+    #[doc(hidden)]
+    pub fn busy_waiting(&self) -> Option<String> {
+        self.busy_waiting.lock().clone()
+    }
+
+    pub(crate) fn set_busy_waiting(&self, note: Option<String>) {
+        *self.busy_waiting.lock() = note;
     }
 
     /// Whether the main phase of a run with real processes has started.

@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use rustix::time::{ClockId, clock_gettime};
 
+use crate::system::cpu_time;
+
 /// A thread counts as blocked if it uses less than this fraction of the CPU time available to it.
 const LEAST_SHARE: f64 = 0.05;
 
@@ -53,13 +55,13 @@ impl SleepMeter {
         let files = ThreadFiles::of_this_thread();
         let waited = files.waited().unwrap_or_default();
         let (started, stopped) = (real_time(), time_stopped());
-        SleepMeter { files, started, worked: read(ClockId::ThreadCPUTime), waited, stopped }
+        SleepMeter { files, started, worked: cpu_time(), waited, stopped }
     }
 
     /// How long the thread was blocked since `start`. Zero unless it was nearly always blocked.
     pub fn slept(self) -> Duration {
         let elapsed = (real_time() - self.started).saturating_sub(time_stopped() - self.stopped);
-        let worked = read(ClockId::ThreadCPUTime) - self.worked;
+        let worked = cpu_time() - self.worked;
         if !is_hardly_any(worked, elapsed) {
             return Duration::ZERO;
         }
@@ -143,7 +145,7 @@ mod tests {
 
         let meter = SleepMeter::start();
         let end = meter.worked + Duration::from_millis(50);
-        while read(ClockId::ThreadCPUTime) < end {
+        while cpu_time() < end {
             black_box(end);
         }
         if tells_sleep_from_waiting() {

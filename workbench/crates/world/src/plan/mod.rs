@@ -95,6 +95,9 @@ pub struct Plan {
     pub max_bytes_per_op: Option<u64>,
     /// Whether a target limits the messages between servers (`--max-msgs-per-op`).
     pub limits_messages: bool,
+    /// The value of that target.
+    #[doc(hidden)]
+    pub max_msgs_per_op: Option<f64>,
     /// One key may receive at most this percentage of all bytes written to the services (`--max-key-share`).
     pub max_key_share: Option<u64>,
     /// Overrides the time that nodes get to recover before the final operations (`--recovery-time`).
@@ -172,6 +175,7 @@ impl Plan {
             read_fraction: None,
             max_bytes_per_op: None,
             limits_messages: false,
+            max_msgs_per_op: None,
             max_key_share: None,
             recovery_time: None,
             has_one_final_reader: false,

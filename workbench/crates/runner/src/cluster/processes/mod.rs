@@ -1,8 +1,10 @@
 //! Nodes as child processes. They exchange JSON over stdin and stdout, and log to stderr.
 
+mod busy_waiting;
 pub mod channel;
 mod inspected;
 mod marks;
+mod memory_limit;
 pub(super) mod open_files;
 mod proc_stat;
 pub(super) mod process;
@@ -34,15 +36,18 @@ use world::network::Envelope;
 use world::record::activity::{ActivityKind, ActivityLog};
 use world::record::claims::ClaimLog;
 
+use self::busy_waiting::NodeLoad;
 use self::channel::{Receiver, Sender, channel};
 use self::marks::{Marks, limits_of_run, with_limit};
+use self::memory_limit::MemoryLimit;
 use self::process::{LAST_OUTPUT_LIMIT, NodeProcess, within};
 use self::program::NodeCommand;
 use self::reaper::Reaper;
 use self::starvation::StarvationMeter;
 use self::stderr::StderrLog;
-use self::usage::Usage;
+use self::usage::{Usage, available_memory};
 use super::recent_lines::Pending;
+use super::runaway::Runaway;
 use super::{Backlogged, NodeEvent, RESTARTED};
 use crate::console::Console;
 
@@ -76,6 +81,8 @@ pub struct Processes {
     reaper: Option<Reaper>,
     first_limit: u64,
     own_starvation: StarvationMeter,
+    loads: Vec<NodeLoad>,
+    memory_limit: MemoryLimit,
 }
 
 /// The folders for the nodes' files.
@@ -169,6 +176,8 @@ impl Processes {
             first_limit: *limits_of_run(reaper.mark()).start(),
             reaper: Some(reaper),
             own_starvation,
+            loads: vec![NodeLoad::default(); names.count()],
+            memory_limit: MemoryLimit::default(),
         };
         for node in 0..names.count() {
             let process = processes.spawn(node)?;
@@ -316,6 +325,26 @@ impl Processes {
         })
     }
 
+    /// Checks the memory that the latest call of [`Processes::starved`] has measured, after so many client `requests`.
+    pub(crate) fn check_memory(&mut self, requests: u64) -> Option<Runaway> {
+        let sizes: Vec<u64> = self.nodes.iter().map(|node| node.starvation.memory).collect();
+        self.memory_limit.check(&sizes, available_memory()?, requests, &self.names)
+    }
+
+    /// Call this after each call of [`Processes::starved`]. Describes the nodes that seem to busy-wait, among those for
+    /// which `should_run` has returned true.
+    pub(crate) fn find_busy_waiting(
+        &mut self,
+        should_run: impl Fn(usize) -> bool,
+    ) -> Option<String> {
+        for (node, NodeProcess { starvation, .. }) in self.nodes.iter().enumerate() {
+            if should_run(node) {
+                self.loads[node].add_sample(starvation.is_runnable(), starvation.ran);
+            }
+        }
+        busy_waiting::describe(&self.loads, &self.names)
+    }
+
     /// The longest time that a node's output has waited for the event loop.
     pub(crate) fn longest_backlog(&self) -> Duration {
         self.events.longest_wait()
@@ -324,7 +353,13 @@ impl Processes {
     /// Waits for the next event from any node.
     pub async fn next(&mut self) -> NodeEvent {
         match self.events.recv().await {
-            Some(event) => event,
+            Some(event) => {
+                if let NodeEvent::Message { node, .. } | NodeEvent::InvalidLine { node, .. } = event
+                {
+                    self.loads[node].messages += 1;
+                }
+                event
+            }
             // The channel is closed, so the run is over and no event will come.
             None => std::future::pending().await,
         }
@@ -339,6 +374,7 @@ impl Processes {
         // Names need no JSON escaping, and writing to a String cannot fail.
         let _ = writeln!(line, r#"{{"id":{id},"src":"{src}","dest":"{dest}","body":{body}}}"#);
         self.activity.lock().delivered(node, id);
+        self.loads[node].messages += 1;
         let NodeProcess { stdin, backlogged, input, .. } = &mut self.nodes[node];
         input.push(line.trim_end(), is_from_client);
         let waiting = backlogged.fetch_add(line.len(), Ordering::Relaxed) + line.len();

@@ -62,6 +62,11 @@ impl StarvationMeter {
         self.threads.len()
     }
 
+    /// Whether the latest sample found a thread that was running or waiting for a processor.
+    pub fn is_runnable(&self) -> bool {
+        self.threads.values().any(|sample| sample.state == 'R')
+    }
+
     fn of_threads(&mut self, folders: Vec<PathBuf>) -> Duration {
         let previous = std::mem::take(&mut self.threads);
         self.threads = folders

@@ -49,10 +49,9 @@ impl Limits {
         let memory = available_memory().or_else(macos_memory).unwrap_or(GUESSED_MEMORY);
         // This may be an underestimate: the limit is per user, but we subtract the threads of all users.
         let threads = limit(Resource::Nproc).saturating_sub(existing_threads().unwrap_or(0));
-        let memory_v1 = left_in_cgroups("memory", "memory.limit_in_bytes", "memory.usage_in_bytes");
         Limits {
             processors: thread::available_parallelism().map_or(1, |count| count.get() as u64),
-            memory: memory.min(memory_v1).min(left_in_cgroups("", "memory.max", "memory.current")),
+            memory,
             threads: threads
                 .min(left_in_cgroups("pids", "pids.max", "pids.current"))
                 .min(left_in_cgroups("", "pids.max", "pids.current")),
@@ -61,12 +60,16 @@ impl Limits {
     }
 }
 
-pub(super) fn resident_memory(process: &str) -> u64 {
+pub(crate) fn resident_memory(process: &str) -> u64 {
     number_after("VmRSS:", Path::new(&format!("/proc/{process}/status"))).unwrap_or(0) * 1024
 }
 
-fn available_memory() -> Option<u64> {
-    Some(number_after("MemAvailable:", Path::new("/proc/meminfo"))? * 1024)
+/// How many more bytes the machine and the container allow.
+pub(super) fn available_memory() -> Option<u64> {
+    let machine = number_after("MemAvailable:", Path::new("/proc/meminfo"))? * 1024;
+    let cgroups_v1 = left_in_cgroups("memory", "memory.limit_in_bytes", "memory.usage_in_bytes");
+    let cgroups_v2 = left_in_cgroups("", "memory.max", "memory.current");
+    Some(machine.min(cgroups_v1).min(cgroups_v2))
 }
 
 /// Half of a Mac's physical memory, as an estimate of what is available.

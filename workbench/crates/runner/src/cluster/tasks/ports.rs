@@ -141,6 +141,7 @@ impl Ports {
         let strays_before = AtomicUsize::new(0);
         move |is_running| {
             self.has_run.store(true, Ordering::Relaxed);
+            self.wiring.watchdog.observe(self.wiring.node, is_running);
             self.flush_stdout();
             system::set_current_node(is_running.then_some(self.wiring.node));
             if !is_running {
@@ -175,6 +176,7 @@ impl Ports {
 
     /// Call this before any I/O. It logs pending text first, so that events are recorded in the right order.
     fn start_io(&self) -> Option<EnterGuard<'_>> {
+        self.wiring.watchdog.vitals.halt_if_abandoned();
         self.log_streams();
         self.enter()
     }

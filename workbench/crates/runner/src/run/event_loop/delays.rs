@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use tokio::time::Instant;
+use world::text::wrap;
 
 use super::EventLoop;
 use crate::cluster::Cluster;
@@ -44,13 +45,16 @@ impl EventLoop<'_> {
         if !clock.is_window_over() {
             return;
         }
-        let starved = processes.starved(|node| self.nodes[node].outage.is_none());
+        let should_run = |node: usize| self.nodes[node].outage.is_none();
+        let starved = processes.starved(should_run);
         if self.watchdog.is_set_up() {
             self.watchdog.set_usage(processes.usage(clock.window(), starved));
+            self.watchdog.set_busy_waiting(processes.find_busy_waiting(should_run));
         }
         clock.end_window(starved);
         let is_backlog = processes.longest_backlog() >= SIGNIFICANT;
         let time = if is_backlog { processes.longest_backlog() } else { clock.delay() };
+        self.check_process_memory();
         if time < SIGNIFICANT {
             return;
         }
@@ -60,5 +64,11 @@ impl EventLoop<'_> {
             );
         }
         self.watchdog.set_delay(Delay { time, is_backlog });
+    }
+
+    pub(super) fn report_busy_waiting(&self) {
+        if let Some(note) = self.watchdog.busy_waiting() {
+            self.console.line(wrap("", "", &note).trim_end());
+        }
     }
 }

@@ -11,7 +11,9 @@ use world::workload::lin_kv::{session_requiring_keys, session_without_cas};
 use super::reconfigurations::Operator;
 use crate::cluster::Cluster;
 use crate::run::message_limits::MessageLimits;
+use crate::run::pace::Pace;
 use crate::run::settings::RunSettings;
+use crate::run::traffic_limits::TrafficLimits;
 
 /// An empty history, with room for the expected operations.
 pub(super) fn history(settings: &RunSettings, plan: &Plan) -> History {
@@ -26,14 +28,28 @@ pub(super) fn message_limits(
     plan: &Plan,
     cluster: &Cluster,
 ) -> MessageLimits {
-    let duration = plan.end().since(Time::ZERO);
-    // The limits grow with the number of operations. But idle nodes send messages too, so count at least one operation
-    // per second.
-    let operations =
-        settings.operations.max(plan.written_operations() as u64).max(duration.as_secs());
-    MessageLimits::new(&settings.nodes, settings.session.workers as u64, operations)
-        .lasting(duration)
+    MessageLimits::new(&settings.nodes, settings.session.workers as u64, operations(settings, plan))
+        .lasting(plan.end().since(Time::ZERO))
         .described_by(cluster.describe())
+}
+
+pub(super) fn traffic_limits(settings: &RunSettings, plan: &Plan) -> TrafficLimits {
+    let mut limits = TrafficLimits::new(&settings.nodes);
+    if let Some(target) = plan.max_msgs_per_op {
+        limits.set_target(target, operations(settings, plan), plan.end().since(Time::ZERO));
+    }
+    limits
+}
+
+pub(super) fn pace(settings: &RunSettings, plan: &Plan) -> Pace {
+    Pace::new(settings.nodes.count() as u64, operations(settings, plan))
+}
+
+/// The limits grow with the number of operations. But idle nodes send messages too, so count at least one operation
+/// per second.
+fn operations(settings: &RunSettings, plan: &Plan) -> u64 {
+    let seconds = plan.end().since(Time::ZERO).as_secs();
+    settings.operations.max(plan.written_operations() as u64).max(seconds)
 }
 
 /// The network, which takes the faults of single messages out of `plan`.

@@ -5,10 +5,11 @@ use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::parent_id;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use std::{process, thread};
 
-use common::{Host, Mutex, Output, Storage};
+use common::{Host, MonitorEvent, Mutex, Output, Storage, set_monitor};
 
 use super::turns::{self, NodeAction, Startup, SystemEffects, Turn, packed, unpacked};
 use crate::cluster::tasks::incarnation::StartNode;
@@ -31,7 +32,15 @@ pub fn live(start: &StartNode) -> io::Result<()> {
 
     let (actions, disk) = (Mutex::new(BufWriter::new(socket)), Mutex::new(disk));
     let uses = system::with(|system| system.uses.borrow().clone()).unwrap_or_default();
-    let port = Arc::new(Port { actions, disk, thread: thread::current().id(), uses });
+    let port = Arc::new(Port {
+        actions,
+        disk,
+        thread: thread::current().id(),
+        uses,
+        awaits_lock: false.into(),
+    });
+    let monitor = port.clone();
+    set_monitor(move |event| monitor.report_lock(event));
     let outbox = port.clone();
     let (deliver, node) = start(Box::new(move |output| outbox.put(output)), seed);
     let (host, mut shown) = (Host::new(port.clone(), restarts), String::new());
@@ -90,6 +99,7 @@ struct Port {
     /// The thread that runs the node's tasks.
     thread: thread::ThreadId,
     uses: Uses,
+    awaits_lock: AtomicBool,
 }
 
 impl Port {
@@ -103,6 +113,20 @@ impl Port {
             let _ = turns::write(actions, &written);
         });
         turns::write(actions, action)
+    }
+
+    /// Tells the simulation at once where the node waits for a mutex, because the turn may never end.
+    fn report_lock(&self, event: MonitorEvent) {
+        let line = match event {
+            // When a wait for `actions` itself ends, this thread holds that mutex, and so can't report anything.
+            MonitorEvent::WaitForLock(line) if line.file() == file!() => return,
+            MonitorEvent::WaitForLock(line) => Some(line.to_string()),
+            MonitorEvent::Locked if self.awaits_lock.load(Ordering::Relaxed) => None,
+            _ => return,
+        };
+        self.awaits_lock.store(line.is_some(), Ordering::Relaxed);
+        let _ = self.send(&NodeAction::AwaitsLock(line));
+        let _ = self.actions.lock().flush();
     }
 
     fn note_disk_write(&self, bytes: &[u8]) {

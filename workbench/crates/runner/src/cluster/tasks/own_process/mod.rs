@@ -136,6 +136,9 @@ impl OwnProcess {
                 NodeAction::Showed(json) => {
                     states.with(|log| log.set(*node, StateKind::Shown, Instant::now(), &json));
                 }
+                NodeAction::AwaitsLock(line) => {
+                    *self.watchdog.vitals.awaited_lock.lock() = line;
+                }
                 NodeAction::Waits { has_tasks, effects } => {
                     effects.into_iter().for_each(apply);
                     return Ok(has_tasks);

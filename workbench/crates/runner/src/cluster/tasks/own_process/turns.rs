@@ -44,6 +44,8 @@ pub enum NodeAction {
     Wrote(Vec<u8>),
     /// The server's state has changed. The field is the new state from `Handler::show`, as JSON.
     Showed(String),
+    /// The node waits for a mutex at this file and line. `None` ends the wait.
+    AwaitsLock(Option<String>),
     /// The turn is over. `has_tasks` is false if the node has no background tasks. Such a node has no timers, so it
     /// needs no turn until a message arrives.
     Waits {
