@@ -64,7 +64,9 @@ pub fn attempt(
         runtime.block_on(async { monitor.follow(run(&settings, inputs)).await });
 
     let outcome = outcome.map(|()| check(&recording, options));
-    let spoiled = spoiled::by_load(&outcome, watchdog.delay(), monitor.starved);
+    let busy_waiting = watchdog.busy_waiting();
+    let spoiled =
+        spoiled::by_load(&outcome, watchdog.delay(), monitor.starved, busy_waiting.as_deref());
     Ok(ProcessRun {
         options: options.clone(),
         seed,

@@ -29,9 +29,10 @@ const BACKLOG: &str = "The nodes sent messages faster than the workbench could d
     and makes values seem lost. Send fewer messages, use fewer nodes, or run the test when the machine is less busy.";
 
 /// Describes a delay with a phrase, such as `workbench was delayed by 1.5 s`, and a paragraph about its cause.
-pub fn describe(delay: Delay) -> (String, &'static str) {
+/// `busy_waiting` describes the nodes that have overloaded the machine themselves, if there are any.
+pub fn describe(delay: Delay, busy_waiting: Option<&str>) -> (String, &str) {
     let delayed = format!("workbench was delayed by {:.1} s", delay.time.as_secs_f64());
-    (delayed, if delay.is_backlog { BACKLOG } else { STOPPED })
+    (delayed, if delay.is_backlog { BACKLOG } else { busy_waiting.unwrap_or(STOPPED) })
 }
 
 /// Whether the delay alone may have made the run invalid.
@@ -53,8 +54,8 @@ pub fn may_explain(delay: Delay, results: &Results) -> bool {
 }
 
 /// The error to report instead of a verdict, when `delay` may have made the run invalid.
-pub fn withdrawn_verdict(delay: Delay) -> Error {
-    let (delayed, cause) = describe(delay);
+pub fn withdrawn_verdict(delay: Delay, busy_waiting: Option<&str>) -> Error {
+    let (delayed, cause) = describe(delay, busy_waiting);
     cannot_judge(&format!("the {delayed}"), cause)
 }
 
@@ -69,19 +70,23 @@ pub(super) fn by_load(
     outcome: &Result<Results, Error>,
     delay: Option<Delay>,
     starved: f64,
+    busy_waiting: Option<&str>,
 ) -> Option<Error> {
     match (outcome, delay) {
         (Ok(results), Some(delay)) => {
             let is_spoiled = results.verdict == Verdict::Unknown || may_explain(delay, results);
-            is_spoiled.then(|| withdrawn_verdict(delay))
+            is_spoiled.then(|| withdrawn_verdict(delay, busy_waiting))
         }
         (Ok(results), None) => is_barely_too_slow(results, starved).then(|| {
             let percent = starved * 100.0;
-            cannot_judge(&format!("it waited for a processor {percent:.0}% of the time"), STOPPED)
+            cannot_judge(
+                &format!("it waited for a processor {percent:.0}% of the time"),
+                busy_waiting.unwrap_or(STOPPED),
+            )
         }),
         // Load can explain only a timeout. A node that exits or sends a wrong reply has a bug under any load.
         (Err(Error::Node { what, .. }), Some(delay)) if failure::is_timeout(what) => {
-            Some(withdrawn_verdict(delay))
+            Some(withdrawn_verdict(delay, busy_waiting))
         }
         (Err(_), _) => None,
     }

@@ -12,15 +12,19 @@ use crate::run::FinishedRun;
 /// Adds a warning to the run's verdict if the delay may have affected the results.
 ///
 /// If the run is invalid and the delay could be the only cause, removes the verdict and returns an error instead.
-pub fn account_for(delay: Delay, run: &mut FinishedRun) -> Result<(), Error> {
+pub fn account_for(
+    delay: Delay,
+    busy_waiting: Option<&str>,
+    run: &mut FinishedRun,
+) -> Result<(), Error> {
     let Some(results) = &run.results else { return Ok(()) };
     if may_explain(delay, results) {
-        let error = withdrawn_verdict(delay);
+        let error = withdrawn_verdict(delay, busy_waiting);
         (run.results, run.info.outcome) = (None, RunOutcome::NoVerdict(error.to_string()));
         return Err(error);
     }
     if results.verdict != Verdict::Valid || !results.targets.is_empty() {
-        let (delayed, cause) = describe(delay);
+        let (delayed, cause) = describe(delay, busy_waiting);
         run.info.caveats.push(format!("The {delayed}. {cause}"));
     }
     Ok(())

@@ -224,7 +224,7 @@ impl EndedRun {
         if outcome.is_ok()
             && let Some(delay) = watchdog.delay()
         {
-            outcome = account_for(delay, &mut run);
+            outcome = account_for(delay, watchdog.busy_waiting().as_deref(), &mut run);
         }
         run.info.panics = panics(store, &options.nodes);
         if let Err(error) = outcome {
