@@ -105,7 +105,7 @@ impl CompareArguments {
                 .map(|(index, program)| move |seed| self.reproduce(index, program, seed));
             print(&format!("\n{}", Comparison::new(stages)?.text([&from, &to])))?;
         }
-        if ended.is_err() {
+        if ended.is_err() || (both as u64) < count {
             print_stderr(&format!("Stopped after {} of {count}.", counted(both, "seed")));
         }
         ended.map(drop)
@@ -130,9 +130,10 @@ impl CompareArguments {
             StageProgram::of(name.clone(), Some(program.to_owned()), Terminal::default());
         let mut judged = 0;
         let ended = simulation.outcomes(&self.flags, count, |outcome| {
+            let is_last = outcome.is_runaway();
             each(outcome);
             judged += 1;
-            ControlFlow::Continue(())
+            if is_last { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
         match (ended.await?, judged) {
             (Ok(()), _) => Ok(()),

@@ -35,7 +35,8 @@ impl OutcomesArguments {
 }
 
 /// Judges `count` seeds, and prints each outcome as a line of JSON. Simulated runs are printed in seed order. A run of
-/// real processes is printed as soon as it ends, so that a long run doesn't delay the report of a failure.
+/// real processes is printed as soon as it ends, so that a long run doesn't delay the report of a failure. A run that
+/// stalls or exceeds a limit on resources is the last.
 ///
 /// A signal such as Ctrl-C ends this process at once. Separate cleanup processes then kill any nodes that still run.
 pub(super) fn print_outcomes(
@@ -66,6 +67,9 @@ fn print_each(mut next: impl FnMut() -> Next, stdout: &OwnStdout) -> Result<u8, 
                 let line = serde_json::to_string(&outcome).map_err(io::Error::from);
                 let failed = |source| Error::System { doing: "write to stdout".into(), source };
                 line.and_then(|line| writeln!(stdout.file(), "{line}")).map_err(failed)?;
+                if outcome.is_runaway() {
+                    return Ok(0);
+                }
             }
             Next::NotYet => {}
             Next::End => return Ok(0),

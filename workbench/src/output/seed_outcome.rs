@@ -20,7 +20,8 @@ pub struct SeedOutcome {
     /// Why the run did not finish.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
-    /// Whether the run was stopped because it would never have finished, due to a message storm or a blocked thread.
+    /// Whether the run was stopped because it would never have finished, due to a message storm, a blocked thread or a
+    /// limit on resources.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_endless: bool,
     /// The kind of failure, such as the name of a finding. `None` if the run is valid, or if the failure can't be
@@ -157,6 +158,11 @@ impl SeedOutcome {
         !self.is_valid() && self.failure.as_deref() != Some(OVERLOAD)
     }
 
+    /// Whether the run stalled or exceeded a limit on resources. Unlike a storm, such a run is too expensive to repeat.
+    pub(crate) fn is_runaway(&self) -> bool {
+        self.is_endless && self.failure.is_none()
+    }
+
     pub(crate) fn is_shrinkable(&self) -> bool {
         self.has_failed() && self.why_not_shrinkable().is_none()
     }
@@ -175,8 +181,8 @@ impl SeedOutcome {
     /// The reason why this failing run can't be shrunk, or `None` if it can.
     pub(crate) fn why_not_shrinkable(&self) -> Option<&'static str> {
         match (self.verdict, self.failure.as_deref()) {
-            (_, None) if self.is_endless => {
-                Some("each attempt to shrink a stalled run would take seconds")
+            _ if self.is_runaway() => {
+                Some("each attempt to shrink this run would take too much time or memory")
             }
             (Some(Verdict::Unknown), _) => Some("a run whose verdict is unknown can't be shrunk"),
             (_, None) => Some("the run ended for a reason that says nothing about the nodes"),

@@ -23,6 +23,7 @@ const MAX_LISTED: usize = 3;
 pub struct Tally {
     runs: u64,
     endless: u64,
+    has_runaway: bool,
     /// The number of runs with each verdict. Runs without a verdict are stored under `None`.
     verdicts: BTreeMap<Option<Verdict>, u64>,
     lost: u64,
@@ -71,6 +72,7 @@ impl Tally {
         self.runs += 1;
         self.slept.push(outcome.slept);
         self.endless += u64::from(outcome.is_endless);
+        self.has_runaway |= outcome.is_runaway();
         *self.verdicts.entry(outcome.verdict).or_default() += 1;
         for finding in &outcome.findings {
             *self.findings.entry(finding.clone()).or_default() += 1;
@@ -108,11 +110,15 @@ impl Tally {
         self.smallest = Some(smallest);
     }
 
-    /// Whether the sweep should stop early, because several runs had a message storm or a blocked thread. Each such run
-    /// takes seconds, and more of them would show nothing new.
+    /// Whether the sweep should stop early, because a run stalled or exceeded a limit on resources, or because several runs
+    /// had a message storm. Each such run is expensive, and more of them would show nothing new.
     pub fn says_enough(&self) -> bool {
         const ENOUGH: u64 = 3;
-        self.endless >= ENOUGH
+        self.has_runaway || self.endless >= ENOUGH
+    }
+
+    pub(crate) fn has_runaway(&self) -> bool {
+        self.has_runaway
     }
 
     /// How many runs are valid, and how many are not.
@@ -192,7 +198,7 @@ impl Tally {
             rows.add("Verdict", format!("unknown, because {why}"));
         }
         if self.says_enough() {
-            rows.add("", "the sweep stopped early, because more runs would have been just as slow");
+            rows.add("", "the sweep stopped early, because more runs would be just as expensive");
         }
         let failed = self.groups.failed();
         let mut label = "Failed";

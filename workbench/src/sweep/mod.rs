@@ -320,6 +320,10 @@ impl Worker {
             }
             let Some(seed) = self.seeds.lock().next() else { return };
             let Some(outcome) = self.judge(seed) else { return };
+            if outcome.is_runaway() {
+                // An abandoned simulation keeps its memory, so no worker may start another.
+                *self.seeds.lock() = Range::default();
+            }
             if self.outcomes.send(outcome).is_err() {
                 return;
             }
@@ -359,7 +363,8 @@ impl Drop for Sweep {
 }
 
 impl Sweep {
-    /// Starts judging `seeds`, with one thread per core.
+    /// Starts judging `seeds`, with one thread per core. Once a run stalls or exceeds a limit on resources, no further
+    /// seed is started.
     ///
     /// Fails if there are no seeds, or a thread cannot be started.
     pub fn start(program: &Program, options: &Options, seeds: Range<u64>) -> Result<Sweep, Error> {
@@ -480,7 +485,7 @@ pub enum Next {
     Outcome(SeedOutcome),
     /// No outcome arrived within the time limit.
     NotYet,
-    /// All seeds have been judged.
+    /// All seeds have been judged, or a stall has ended the sweep.
     End,
 }
 

@@ -202,6 +202,7 @@ fn advice(
     // Warn if runs aren't deterministic, because their verdicts then mean little.
     let caveats = match Caveat::blocked(tally.slept()) {
         Some(blocked) => vec![blocked],
+        None if tally.has_runaway() => vec![],
         // Don't check determinism if the first failure has an unknown verdict, because rerunning it may be slow.
         None if tally.first_failing() != tally.first_invalid() => vec![],
         None => {
