@@ -10,8 +10,8 @@ pub enum Outcome {
     Passed,
     /// The server broke the rule. The text lists the steps, and says what went wrong.
     Broken(String),
-    /// The server has a bug, but not the one that the test looks for: it panicked, or claims conflict unexpectedly. The
-    /// text lists the steps, and says what went wrong.
+    /// The server has a bug, but not the one that the test looks for: it panicked or ran away, or claims conflict
+    /// unexpectedly. The text lists the steps, and says what went wrong.
     OtherBug(String),
     /// The test didn't reach its situation, so it says nothing about the rule. The text gives the reason.
     NotTested(String),

@@ -1,11 +1,13 @@
 //! A rule of a chapter, and how its test is run.
 
-use std::panic::resume_unwind;
-use std::{fmt, thread};
+use std::fmt;
 
-use crate::cluster::Cluster;
+use runner::virtual_time::watched;
+
+use crate::cluster::{Cluster, NODES};
 use crate::machine::{Subject, simulate_standard_library};
 use crate::outcome::{Outcome, outcome_of};
+use crate::story::Story;
 
 /// Whether a test reaches its situation can depend on the nodes' random timeouts, so each test runs with several seeds.
 const SEEDS: u64 = 3;
@@ -48,17 +50,21 @@ impl Rule {
     }
 
     fn test_with_seed(&self, subject: &Subject, seed: u64) -> Outcome {
-        let run = || {
-            simulate_standard_library(seed);
-            let mut cluster = Cluster::new(subject.clone(), seed);
-            match outcome_of(|| (self.steps)(&mut cluster)) {
-                Outcome::Broken(why) => Outcome::Broken(format!("{}\n{why}", cluster.story())),
-                Outcome::OtherBug(why) => Outcome::OtherBug(format!("{}\n{why}", cluster.story())),
-                outcome => outcome,
-            }
-        };
+        let (subject, steps) = (subject.clone(), self.steps);
+        let story = Story::default();
+        let written = story.clone();
         // `rand` and `HashMap` seed themselves once per thread, so only a new thread is deterministic.
-        thread::scope(|scope| scope.spawn(run).join()).unwrap_or_else(|panic| resume_unwind(panic))
+        let outcome = watched(NODES.len(), move |watchdog| {
+            simulate_standard_library(seed);
+            let mut cluster = Cluster::new(subject, seed, watchdog, written);
+            outcome_of(|| steps(&mut cluster))
+        });
+        match outcome {
+            Ok(Outcome::Broken(why)) => Outcome::Broken(format!("{story}\n{why}")),
+            Ok(Outcome::OtherBug(why)) => Outcome::OtherBug(format!("{story}\n{why}")),
+            Ok(outcome) => outcome,
+            Err(runaway) => Outcome::OtherBug(format!("{story}\n{runaway}")),
+        }
     }
 }
 

@@ -13,9 +13,6 @@ use workbench::options::Options;
 use workbench::output::tally::Tally;
 use workbench::sweep::judge_seed;
 
-#[global_allocator]
-static ALLOCATOR: workbench::Allocator = workbench::Allocator;
-
 /// The seeds that `make watch` sweeps for these challenges.
 const WATCHED: RangeInclusive<u64> = 1..=1_000;
 

@@ -43,9 +43,6 @@ use workbench::shrink::{FailureKind, shrink};
 use workbench::simulation::judge_run;
 use workbench::sweep::judge_seed;
 
-#[global_allocator]
-static ALLOCATOR: workbench::Allocator = workbench::Allocator;
-
 /// The seeds that `make watch` sweeps.
 const WATCHED: RangeInclusive<u64> = 1..=100;
 

@@ -188,3 +188,13 @@ fn no_correct_design_breaks_a_rule_with_any_timeout() {
     }
     assert!(blamed.is_empty(), "{blamed}");
 }
+
+#[test]
+fn a_server_that_runs_away_fails_with_the_steps_so_far() {
+    let subject = Subject::new(|_inbox, _outbox, _seed| async {
+        std::hint::black_box(Vec::<u8>::with_capacity(1 << 30));
+    });
+    let outcome = rules_of("raft-election")[0].test(&subject);
+    let Outcome::OtherBug(story) = outcome else { panic!("{outcome:?}") };
+    assert!(story.contains("nodes start") && story.contains("n0 is asking for more"), "{story}");
+}
