@@ -8,6 +8,7 @@ mod causal_workload;
 mod detector_workload;
 mod last_read;
 mod requirements;
+mod runaways;
 #[path = "../../../book/stages/shard-routing/workload.rs"]
 mod shards_workload;
 mod storms;
@@ -22,7 +23,7 @@ use world::record::journal::Journal;
 use world::workload::Results;
 
 #[global_allocator]
-static ALLOCATOR: workbench::Allocator = workbench::Allocator;
+static ALLOCATOR: workbench::CountingAllocator = workbench::CountingAllocator;
 
 /// Simulates and checks one seed. As in a sweep, no journal is kept.
 fn results(program: &Program, options: &Options, seed: u64) -> Result<Results, Error> {
