@@ -4,9 +4,9 @@ use std::process::ExitCode;
 
 use broadcast_3a::Server;
 
-/// This allocator speeds up the simulation of large clusters.
+/// This allocator speeds up simulations, and lets them stop a server whose memory grows without end.
 #[global_allocator]
-static ALLOCATOR: workbench::Allocator = workbench::Allocator;
+static ALLOCATOR: workbench::CountingAllocator = workbench::CountingAllocator;
 
 fn main() -> ExitCode {
     workbench::simulate::<Server>()

@@ -30,7 +30,7 @@ use world::record::value_set::ValueSet;
 use world::time::Time;
 
 #[global_allocator]
-static ALLOCATOR: workbench::Allocator = workbench::Allocator;
+static ALLOCATOR: workbench::CountingAllocator = workbench::CountingAllocator;
 
 fn options(flags: &str) -> Options {
     flags.parse().expect("valid flags")

@@ -28,4 +28,4 @@ mod shrink;
 mod standard_library;
 
 #[global_allocator]
-static ALLOCATOR: workbench::Allocator = workbench::Allocator;
+static ALLOCATOR: workbench::CountingAllocator = workbench::CountingAllocator;

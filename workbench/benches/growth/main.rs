@@ -30,7 +30,7 @@ use world::record::journal::Journal;
 use self::alone::Alone;
 
 #[global_allocator]
-static ALLOCATOR: workbench::Allocator = workbench::Allocator;
+static ALLOCATOR: workbench::CountingAllocator = workbench::CountingAllocator;
 
 /// The environment variable that selects one run. Each run gets its own process, so that its memory can be measured.
 const ONE_RUN: &str = "GROWTH_RUN";

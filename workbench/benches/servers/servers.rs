@@ -6,7 +6,7 @@ use benchmark_servers::*;
 use workbench::simulate;
 
 #[global_allocator]
-static ALLOCATOR: workbench::Allocator = workbench::Allocator;
+static ALLOCATOR: workbench::CountingAllocator = workbench::CountingAllocator;
 
 fn main() -> ExitCode {
     match std::env::var("SERVER").unwrap_or_default().as_str() {

@@ -50,7 +50,7 @@ use book_check::Book;
 use book_runs::make::Make;
 
 #[global_allocator]
-static ALLOCATOR: workbench::Allocator = workbench::Allocator;
+static ALLOCATOR: workbench::CountingAllocator = workbench::CountingAllocator;
 
 /// The command that a page tells its reader to type.
 ///
