@@ -38,6 +38,8 @@ pub struct Diagnosis {
     pub clues: String,
     /// Mistakes that make any guess at the cause needless, such as a panic.
     pub causes: Vec<Cause>,
+    /// A heading, and some of the lines that the nodes have printed.
+    pub logs: String,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -82,6 +84,7 @@ impl Diagnosis {
             story: useful_story(run).unwrap_or_default(),
             why,
             clues,
+            logs: String::new(),
             causes: unsupported_request(&run.history).into_iter().chain(first_panic(run)).collect(),
         }
     }

@@ -4,10 +4,11 @@
 use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
-use std::{env, fmt};
+use std::{env, fmt, fs};
 
 use common::{Handler, Mutex};
 use runner::cluster::tasks::Program;
+use runner::system::{test_log_file, with_own_prints};
 use workbench_make::Workspace;
 use workbench_make::workspace::FlagsFor;
 use world::checker::Verdict;
@@ -18,6 +19,7 @@ use crate::challenge::{Challenge, challenges_file};
 use crate::custom::{Workload, registry};
 use crate::options::Options;
 use crate::output::panics::panics_in_activity;
+use crate::report::log_excerpt::RunLogs;
 use crate::run::rejections::Rejections;
 use crate::simulation::warnings::{unnoticed_mistakes, warnings};
 use crate::simulation::{JudgedRun, judge_run};
@@ -113,7 +115,7 @@ fn workspace_root() -> PathBuf {
 
 fn simulated<H: Handler>(options: &Options, seed: u64, command: String) -> Simulated {
     let program = Program::of::<H>();
-    let judged = judge_run(program.clone(), options, seed);
+    let judged = with_own_prints(|| judge_run(program.clone(), options, seed));
     let judged = judged.unwrap_or_else(|error| panic!("{error}\n\nThat was `{command}`"));
     warn_once(&program, &judged);
     Simulated { judged, command }
@@ -137,7 +139,7 @@ fn warn_once(program: &Program, judged: &JudgedRun) {
     }
 }
 
-/// A simulated run of a stage. Its `Display` output says how to reproduce it.
+/// A simulated run of a stage. Its `Display` output says how to reproduce it, and shows what its nodes have printed.
 #[derive(Debug)]
 pub struct Simulated {
     judged: JudgedRun,
@@ -154,7 +156,13 @@ impl Deref for Simulated {
 
 impl fmt::Display for Simulated {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "to reproduce this run: {}", self.command)
+        const MAX_LOG_LINES: usize = 20;
+        write!(f, "to reproduce this run: {}", self.command)?;
+        let run = self.finished();
+        let Some(logs) = RunLogs::of(&run) else { return Ok(()) };
+        let file = test_log_file();
+        let _ = fs::write(&file, logs.whole());
+        write!(f, "\n\n{}", logs.excerpt(&self.explanation(), MAX_LOG_LINES, &file))
     }
 }
 

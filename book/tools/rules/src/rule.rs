@@ -2,9 +2,11 @@
 
 use std::fmt;
 
+use runner::system::with_own_prints;
 use runner::virtual_time::watched;
 
 use crate::cluster::{Cluster, NODES};
+use crate::logs::Logs;
 use crate::machine::{Subject, simulate_standard_library};
 use crate::outcome::{Outcome, outcome_of};
 use crate::story::Story;
@@ -53,17 +55,22 @@ impl Rule {
         let (subject, steps) = (subject.clone(), self.steps);
         let story = Story::default();
         let written = story.clone();
+        let logs = Logs::new();
+        let printed = logs.clone();
         // `rand` and `HashMap` seed themselves once per thread, so only a new thread is deterministic.
-        let outcome = watched(NODES.len(), move |watchdog| {
+        let test = move |watchdog| {
+            printed.collect_on_this_thread();
             simulate_standard_library(seed);
             let mut cluster = Cluster::new(subject, seed, watchdog, written);
             outcome_of(|| steps(&mut cluster))
-        });
-        match outcome {
-            Ok(Outcome::Broken(why)) => Outcome::Broken(format!("{story}\n{why}")),
-            Ok(Outcome::OtherBug(why)) => Outcome::OtherBug(format!("{story}\n{why}")),
+        };
+
+        let explain = |why: String| format!("{story}{}\n{why}", logs.excerpt());
+        match with_own_prints(|| watched(NODES.len(), test)) {
+            Ok(Outcome::Broken(why)) => Outcome::Broken(explain(why)),
+            Ok(Outcome::OtherBug(why)) => Outcome::OtherBug(explain(why)),
             Ok(outcome) => outcome,
-            Err(runaway) => Outcome::OtherBug(format!("{story}\n{runaway}")),
+            Err(runaway) => Outcome::OtherBug(explain(runaway.to_string())),
         }
     }
 }

@@ -15,7 +15,7 @@
 //! crate checks at run time that it works. Nothing is intercepted on other platforms. Interception is also disabled for
 //! fuzzing, because the sanitizer needs its own definition of `pthread_create`.
 //!
-//! All of the workspace's `unsafe` code is in `libc_functions.rs` and `allocator.rs`. The workbench tests it through
+//! All of the workspace's `unsafe` code is in `libc_functions.rs`, `allocator.rs` and `threads.rs`. The workbench tests it through
 //! simulations, in `tests/standard_library.rs`, `tests/processes/unsimulated.rs` and `tests/verdicts/runaways.rs`.
 
 #![warn(missing_docs)]
@@ -35,6 +35,9 @@ mod allocator;
 mod libc_functions;
 #[allow(dead_code, reason = "some programs have no counting allocator")]
 pub mod memory;
+#[cfg_attr(not(unix), path = "threads_fallback.rs")]
+#[allow(unsafe_code)]
+pub mod threads;
 
 use std::cell::{Cell, OnceCell};
 use std::path::Path;

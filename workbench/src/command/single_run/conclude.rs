@@ -20,6 +20,7 @@ use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::output::stricter::race_note;
 use crate::report::REPORT;
 use crate::report::index::update_index_around;
+use crate::report::log_excerpt::{LOGS, RunLogs};
 use crate::report::render::{render, render_report};
 use crate::report::story::store_story;
 use crate::run::FinishedRun;
@@ -35,16 +36,21 @@ pub(crate) fn conclude_with(
     console: &Console,
 ) -> Result<String, Error> {
     run.write_record_with(source, store)?;
+    if run.info.outcome != RunOutcome::Valid
+        && let Some(logs) = RunLogs::of(run)
+    {
+        logs.write(store)?;
+    }
     // Even without a verdict, write the step-by-step story of the failure. This must happen now, because the story
     // needs the nodes' log lines and disk accesses, which are only in memory.
     let Some(results) = &run.results else {
-        send_diagnosis(run, &Explanation::default())?;
+        send_diagnosis(run, &Explanation::default(), store)?;
         store_story(run, store)?;
         return Ok(String::new());
     };
 
     let explanation = console.patiently("explaining the results", || run.explain())?;
-    send_diagnosis(run, &explanation)?;
+    send_diagnosis(run, &explanation, store)?;
     run.write_results(&explanation, store)?;
 
     let page = draw_page(store, console, "run", || render(run, &explanation, store));
@@ -65,11 +71,20 @@ pub(crate) fn conclude_with(
 }
 
 /// Tells the command that has started this one why the run isn't valid, if it has asked.
-fn send_diagnosis(run: &FinishedRun, explanation: &Explanation) -> Result<(), Error> {
+fn send_diagnosis(
+    run: &FinishedRun,
+    explanation: &Explanation,
+    store: &Store,
+) -> Result<(), Error> {
+    /// The rest of the failure must fit on the same screen.
+    const MAX_LOG_LINES: usize = 5;
     if !updates::are_requested() || run.info.outcome == RunOutcome::Valid {
         return Ok(());
     }
-    let diagnosis = Diagnosis::of(run, explanation);
+    let mut diagnosis = Diagnosis::of(run, explanation);
+    if let Some(logs) = RunLogs::of(run) {
+        diagnosis.logs = logs.excerpt(explanation, MAX_LOG_LINES, &store.shown().join(LOGS));
+    }
     console::print(&Update::Diagnosed(diagnosis).line())
 }
 

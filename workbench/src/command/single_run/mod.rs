@@ -26,6 +26,7 @@ use world::workload::check_scenario;
 use self::conclude::{conclude_with, print_what_is_left};
 use self::delay::account_for;
 use self::scenario_file::write_scenario;
+use crate::command::subprocess::updates;
 use crate::options::Options;
 use crate::options::plan_source::PlanSource;
 use crate::output::panics::panics;
@@ -34,6 +35,7 @@ use crate::output::run_info::RunOutcome;
 use crate::output::stricter::race_note;
 use crate::output::tolerated;
 use crate::report::index::update_index;
+use crate::report::log_excerpt::{LOGS, RunLogs};
 use crate::run::rejections::Rejections;
 use crate::run::{FinishedRun, KeptJournal, untried_restarts};
 use crate::shrink::FailureKind;
@@ -233,7 +235,24 @@ impl EndedRun {
 
         self.add_caveats(&mut run, caveats);
         print(&conclude_with(&run, PlanSource::of(options), store, console)?)?;
+        self.print_logs(&run);
         Ok(RunExit::of(&run))
+    }
+
+    /// Shows what the nodes of a failing run have printed, unless the user has seen that, or will see it in `watch`.
+    fn print_logs(&self, run: &FinishedRun) {
+        const MAX_LINES: usize = 10;
+        if run.info.outcome == RunOutcome::Valid
+            || self.options.log_stderr
+            || updates::are_requested()
+        {
+            return;
+        }
+        if let Some(logs) = RunLogs::of(run) {
+            let explanation = run.explain().unwrap_or_default();
+            let excerpt = logs.excerpt(&explanation, MAX_LINES, &self.store.shown().join(LOGS));
+            console::print_stderr(&format!("\n{}", excerpt.trim_end()));
+        }
     }
 
     /// Adds the warnings that the verdict may be misleading.
@@ -261,6 +280,11 @@ impl EndedRun {
         let unreadable = Rejections::serde_errors(store, &options.nodes).rows();
         if !unreadable.is_empty() {
             console::print_stderr(&format!("\n{}", unreadable.trim_end()));
+        }
+
+        // The error of a failed node already quotes its log.
+        if matches!(error, Error::Storm { .. } | Error::Stalled { .. }) {
+            self.print_logs(run);
         }
 
         let has_started = !run.history.events().is_empty();

@@ -95,7 +95,14 @@ impl FailedRound {
                 mistakes += &cause.row();
             }
         }
-        paragraphs(&[checkpoint, &rule, &(mistakes + &warnings)])
+        mistakes += &warnings;
+
+        // The story has log lines too, but they may have scrolled away.
+        let in_view = last_lines(&(self.evidence() + &paragraphs(&[checkpoint, &rule, &mistakes])));
+        let mut log_lines = diagnosis.logs.lines().skip(1);
+        let are_in_view = log_lines.all(|line| in_view.contains(&without_spaces(line)));
+        let logs = if are_in_view { "" } else { &diagnosis.logs };
+        paragraphs(&[logs, checkpoint, &rule, &mistakes])
     }
 
     /// What the page shows above the run's report. A page is read from the top, and has room for whole warnings.

@@ -62,7 +62,7 @@ pub fn lines(
 }
 
 /// Whether a log line quotes a message: as JSON, as JSON inside a string, or as Python or Go prints it.
-fn is_message(text: &str) -> bool {
+pub fn is_message(text: &str) -> bool {
     let has_field = |field| {
         text.split(field).skip(1).any(|rest| rest.trim_start_matches('\\').starts_with(['"', '\'']))
     };

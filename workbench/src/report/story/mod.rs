@@ -33,7 +33,8 @@ mod quote;
 mod reconfigurations;
 mod stored;
 
-pub(crate) use activity::disk_notes;
+pub(crate) use activity::{disk_notes, log_line};
 pub use draft::story;
 pub(crate) use interruptions::Interruptions;
+pub(crate) use logs::is_message;
 pub(crate) use stored::{is_small, store_story, story_of};

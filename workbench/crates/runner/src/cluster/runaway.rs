@@ -17,20 +17,34 @@ pub(crate) struct Runaway {
     pub details: String,
     /// For how long the run made little or no progress.
     pub stalled_for: Duration,
+    /// What the nodes have printed, oldest first.
+    pub logs: Vec<String>,
 }
 
 impl Runaway {
     pub fn new(node: Option<&str>, what: String, details: String) -> Runaway {
-        Runaway { node: node.map(str::to_owned), what, details, stalled_for: Duration::ZERO }
+        Runaway {
+            node: node.map(str::to_owned),
+            what,
+            details,
+            stalled_for: Duration::ZERO,
+            logs: vec![],
+        }
     }
 
     /// `when` is a phrase such as `during set-up`, and `delivered` has the last messages, oldest first.
     pub fn into_error(self, when: Option<String>, delivered: &[String]) -> Error {
-        let Runaway { node, what, mut details, stalled_for } = self;
+        let Runaway { node, what, mut details, stalled_for, logs } = self;
         if let Some(when) = when {
             details = format!("This happened {when}. {details}");
         }
-        let details = wrap("", "", &details);
+        let mut details = wrap("", "", &details);
+        if !logs.is_empty() {
+            details += "\nThe last log lines:\n";
+        }
+        for line in &logs[logs.len().saturating_sub(MAX_MESSAGES)..] {
+            details += &format!("{}\n", truncate(line, MAX_MESSAGE_CHARS));
+        }
         let last = &delivered[delivered.len().saturating_sub(MAX_MESSAGES)..];
         let messages = last.iter().map(|message| truncate(message, MAX_MESSAGE_CHARS)).collect();
         Error::stalled(node, stalled_for.as_secs(), &what, details.trim_end(), messages)

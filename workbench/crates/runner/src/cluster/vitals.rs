@@ -220,6 +220,12 @@ impl Vitals {
         *self.phase.lock() = Phase::Started(self.clock.get());
     }
 
+    /// The virtual time, once the main phase has started.
+    pub fn now(&self) -> Option<Time> {
+        let Phase::Started(origin) = *self.phase.lock() else { return None };
+        Some(Time::ZERO + Duration::from_millis(self.clock.get() - origin))
+    }
+
     /// The virtual time, as in `3.200 s into the run`.
     pub fn when(&self) -> Option<String> {
         match *self.phase.lock() {

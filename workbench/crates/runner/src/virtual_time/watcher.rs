@@ -1,6 +1,7 @@
 //! Watches a simulation from another thread, and decides when to give it up.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process_group};
@@ -14,6 +15,7 @@ use crate::cluster::runaway::Runaway;
 use crate::cluster::usage::resident_memory;
 use crate::cluster::watchdog::Watchdog;
 use crate::console::is_printing;
+use crate::system::RecentPrints;
 
 /// How many bytes a node's own process may use before it counts towards the limit on memory.
 const PROCESS_OVERHEAD: u64 = 50_000_000;
@@ -22,6 +24,7 @@ pub(super) struct Watcher<'a> {
     nodes: &'a NodeNames,
     watchdog: &'a Watchdog,
     detector: StallDetector,
+    prints: Arc<RecentPrints>,
     since_look: Duration,
     /// The number of steps at the previous look.
     steps: u64,
@@ -37,11 +40,19 @@ impl<'a> Watcher<'a> {
             nodes,
             watchdog,
             detector: StallDetector::default(),
+            prints: Arc::new(RecentPrints::with_capacity(16_000)),
             since_look: Duration::ZERO,
             steps: 0,
             clock: 0,
             process_memory: BTreeMap::new(),
         }
+    }
+
+    /// A function that keeps what the nodes print, because a stalled run leaves no logs.
+    pub fn print_listener(&self) -> impl Fn(usize, &[u8]) + use<> {
+        let (prints, vitals) = (self.prints.clone(), self.watchdog.vitals.clone());
+        let nodes = self.nodes.clone();
+        move |node, text| prints.add(vitals.now(), &nodes[node], text)
     }
 
     /// Call this once per [`HEARTBEAT`]. Returns an error if the simulation on `thread` can't finish.
@@ -52,6 +63,7 @@ impl<'a> Watcher<'a> {
             Some(&halt) => diagnosis::of_halt(halt, self.current_node(), vitals),
             None => self.check_processes().or_else(|| self.check_progress(thread))?,
         };
+        let runaway = Runaway { logs: self.prints.lines(), ..runaway };
         Some(runaway.into_error(vitals.when(), &self.watchdog.last_delivered(self.nodes)))
     }
 

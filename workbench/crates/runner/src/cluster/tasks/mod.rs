@@ -106,7 +106,12 @@ impl Tasks {
             let wiring = Wiring {
                 node: index,
                 unread: events.unread.clone(),
-                log: Arc::new(NodeLog::create(name, logs, console.clone())?),
+                log: Arc::new(NodeLog::create(
+                    name,
+                    logs,
+                    console.clone(),
+                    watchdog.vitals.clone(),
+                )?),
                 disk: Arc::default(),
                 recorder: recorder.clone(),
                 states: states.clone(),

@@ -10,6 +10,7 @@ use world::error::Error;
 use world::record::activity::without_colours;
 
 use crate::cluster::recent_lines::RecentLines;
+use crate::cluster::vitals::Vitals;
 use crate::console::Console;
 
 pub struct NodeLog {
@@ -17,6 +18,7 @@ pub struct NodeLog {
     file: Option<Mutex<BufWriter<File>>>,
     recent_lines: RecentLines,
     console: Option<Arc<Console>>,
+    vitals: Arc<Vitals>,
 }
 
 impl NodeLog {
@@ -25,13 +27,20 @@ impl NodeLog {
         node: &str,
         folder: Option<&Path>,
         console: Option<Arc<Console>>,
+        vitals: Arc<Vitals>,
     ) -> Result<NodeLog, Error> {
         let create = |folder: &Path| {
             let path = folder.join(format!("{node}.log"));
             File::create(&path).map_err(Error::path("create", &path))
         };
         let file = folder.map(create).transpose()?.map(|file| Mutex::new(BufWriter::new(file)));
-        Ok(NodeLog { node: node.to_owned(), file, recent_lines: RecentLines::default(), console })
+        Ok(NodeLog {
+            node: node.to_owned(),
+            file,
+            recent_lines: RecentLines::default(),
+            console,
+            vitals,
+        })
     }
 
     /// The node's name.
@@ -50,7 +59,8 @@ impl NodeLog {
         }
         self.recent_lines.push(excerpt(without_colours(line.as_bytes())));
         if let Some(console) = &self.console {
-            intercept::suspended(|| console.line(&format!("{}: {line}", self.node)));
+            let time = self.vitals.now().map_or("set-up".to_owned(), |time| time.to_string());
+            intercept::suspended(|| console.line(&format!("{time:>12}  {}: {line}", self.node)));
         }
     }
 

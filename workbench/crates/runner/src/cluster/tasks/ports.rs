@@ -238,7 +238,13 @@ impl Ports {
         let _entered = self.start_io();
         match output {
             _ if self.is_killed() => {}
-            Output::Log(line) => self.log(&line),
+            Output::Log(line) => {
+                if !line.starts_with("claim: ") {
+                    system::note_print(self.wiring.node, line.as_bytes());
+                    system::note_print(self.wiring.node, b"\n");
+                }
+                self.log(&line);
+            }
             Output::Message(message) => self.send(message),
         }
     }

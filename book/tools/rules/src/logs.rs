@@ -1,0 +1,58 @@
+//! What the nodes of a test print and log. Only a failing run's lines are shown.
+
+use std::cell::RefCell;
+use std::fs;
+use std::sync::Arc;
+use std::time::Duration;
+
+use runner::system::{RecentPrints, test_log_file};
+use world::text::truncate;
+use world::time::Time;
+
+const MAX_BYTES: usize = 1_000_000;
+const SHOWN_LINES: usize = 6;
+const SHOWN_CHARS: usize = 160;
+
+thread_local! {
+    static OF_THIS_THREAD: RefCell<Option<Logs>> = const { RefCell::new(None) };
+}
+
+/// Clones share the lines, so another thread can show them if a node hangs.
+#[derive(Clone)]
+pub struct Logs(Arc<RecentPrints>);
+
+impl Logs {
+    pub fn new() -> Logs {
+        Logs(Arc::new(RecentPrints::with_capacity(MAX_BYTES)))
+    }
+
+    pub fn collect_on_this_thread(self) {
+        OF_THIS_THREAD.set(Some(self));
+    }
+
+    /// A paragraph with the last lines, which is empty if there are none. Writes the others to a file.
+    pub fn excerpt(&self) -> String {
+        let lines = self.0.lines();
+        if lines.is_empty() {
+            return String::new();
+        }
+        let mut text = "Logs, by each node's own clock\n".to_owned();
+        let omitted = lines.len().saturating_sub(SHOWN_LINES);
+        if omitted > 0 {
+            let file = test_log_file();
+            let _ = fs::write(&file, lines.join("\n") + "\n");
+            text += &format!("  … {omitted} more in {}\n", file.display());
+        }
+        text.extend(lines[omitted..].iter().map(|line| truncate(line, SHOWN_CHARS) + "\n"));
+        text
+    }
+}
+
+/// Adds text from the node with this index, whose clock has run for `age`.
+pub fn add(node: usize, age: Duration, text: &[u8]) {
+    OF_THIS_THREAD.with_borrow(|logs| {
+        if let Some(Logs(prints)) = logs {
+            prints.add(Some(Time::ZERO + age), &format!("n{node}"), text);
+        }
+    });
+}

@@ -1,0 +1,120 @@
+//! The latest lines that nodes have printed, for a run that leaves no record: a stalled simulation, or a rule test.
+
+use std::cell::RefCell;
+use std::collections::VecDeque;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::{env, fs, thread};
+
+use common::Mutex;
+use world::record::activity::without_colours;
+use world::text::escape_control;
+use world::time::Time;
+
+use super::is_intercepted;
+
+type Listener = Box<dyn Fn(usize, &[u8])>;
+
+thread_local! {
+    static LISTENER: RefCell<Option<Listener>> = const { RefCell::new(None) };
+}
+
+/// Passes everything that a node on this thread prints to `listener`, with the node's index.
+pub(crate) fn on_print(listener: impl Fn(usize, &[u8]) + 'static) {
+    LISTENER.set(Some(Box::new(listener)));
+}
+
+pub(crate) fn note_print(node: usize, bytes: &[u8]) {
+    let _ = LISTENER.try_with(|listener| listener.borrow().as_ref().map(|call| call(node, bytes)));
+}
+
+/// Calls `simulate` so that the nodes' prints reach the simulation, and not the test harness, which knows no nodes.
+#[doc(hidden)]
+pub fn with_own_prints<T: Send>(simulate: impl FnOnce() -> T + Send) -> T {
+    if is_intercepted() { intercept::threads::without_capture(simulate) } else { simulate() }
+}
+
+/// A path in cargo's target folder for the logs of the current test.
+#[doc(hidden)]
+pub fn test_log_file() -> PathBuf {
+    let program = env::current_exe().unwrap_or_default();
+    let profile = program.ancestors().nth(2).unwrap_or(Path::new("target"));
+    let folder = profile.join("logs").join(env::var("CARGO_PKG_NAME").unwrap_or_default());
+    let _ = fs::create_dir_all(&folder);
+    let test = thread::current().name().unwrap_or("test").replace("::", "-");
+    folder.join(format!("{test}.txt"))
+}
+
+/// Adding text never allocates, because a node may print when memory has run out.
+#[doc(hidden)]
+pub struct RecentPrints(Mutex<Ring>);
+
+struct Ring {
+    bytes: VecDeque<u8>,
+    has_overflowed: bool,
+}
+
+impl RecentPrints {
+    pub fn with_capacity(bytes: usize) -> RecentPrints {
+        RecentPrints(Mutex::new(Ring {
+            bytes: VecDeque::with_capacity(bytes),
+            has_overflowed: false,
+        }))
+    }
+
+    /// `text` may be any part of a line, or several lines. There is no `time` during set-up.
+    pub fn add(&self, time: Option<Time>, node: &str, text: &[u8]) {
+        let mut ring = self.0.lock();
+        for part in text.split_inclusive(|byte| *byte == b'\n') {
+            if ring.bytes.back().is_none_or(|last| *last == b'\n') {
+                let _ = match time {
+                    Some(time) => write!(ring, "{:10.3} s  {node} logs: ", time.seconds()),
+                    None => write!(ring, "{:>12}  {node} logs: ", "set-up"),
+                };
+            }
+            let _ = ring.write_all(part);
+        }
+    }
+
+    /// Lines such as `2.392 s  n1 logs: retrying`, oldest first.
+    pub fn lines(&self) -> Vec<String> {
+        let mut ring = self.0.lock();
+        let incomplete = usize::from(ring.has_overflowed);
+        let plain = without_colours(ring.bytes.make_contiguous());
+        let text = String::from_utf8_lossy(&plain);
+        text.lines().skip(incomplete).map(|line| escape_control(line).to_string()).collect()
+    }
+}
+
+impl Write for Ring {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let length = bytes.len().min(self.bytes.capacity());
+        let excess = (self.bytes.len() + length).saturating_sub(self.bytes.capacity());
+        self.has_overflowed |= excess > 0;
+        self.bytes.drain(..excess);
+        self.bytes.extend(&bytes[..length]);
+        Ok(length)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_last_whole_lines_are_kept() {
+        let prints = RecentPrints::with_capacity(80);
+        prints.add(None, "n0", b"first\nsecond\n");
+        for part in ["th", "ird"] {
+            prints.add(Some(Time::from_millis(2392)), "n1", part.as_bytes());
+        }
+        assert_eq!(
+            prints.lines(),
+            ["      set-up  n0 logs: second", "     2.392 s  n1 logs: third"]
+        );
+    }
+}
