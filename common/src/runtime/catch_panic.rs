@@ -8,6 +8,8 @@ use std::pin::pin;
 use std::sync::Once;
 use std::task::Poll;
 
+use super::backtrace;
+
 /// A panic that was caught.
 pub struct Panic {
     /// The panic's message.
@@ -73,6 +75,7 @@ fn install_hook() {
 fn keep_location(panic: &PanicHookInfo) -> bool {
     if IS_CATCHING.get() {
         LOCATION.set(panic.location().map(ToString::to_string));
+        backtrace::capture();
     }
     IS_CATCHING.get()
 }

@@ -6,6 +6,7 @@ use std::os::fd::AsFd;
 use std::pin::pin;
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::thread;
 
 use tokio::io::AsyncRead;
 use tokio::net::unix::pipe;
@@ -15,6 +16,7 @@ use tokio::task::coop;
 use super::dyn_handler::{self, Init};
 use super::lines::{LONGEST_LINE, Lines};
 use super::node_state::NodeState;
+use crate::runtime::backtrace::{on_next_panic, own_frames};
 use crate::runtime::outbox::{Outbox, Output};
 use crate::{Handler, Host, Message, Mutex, excerpt_of};
 
@@ -34,6 +36,10 @@ pub fn run<H: Handler>() -> ExitCode {
 }
 
 fn run_server(init: Init) -> ExitCode {
+    // Another thread formats the backtrace, so that the node keeps answering in time.
+    on_next_panic(|backtrace| {
+        let _ = thread::Builder::new().spawn(move || own_frames(&backtrace).lines().for_each(log));
+    });
     match run_until_end(init) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) if error.kind() == ErrorKind::BrokenPipe => ExitCode::SUCCESS,

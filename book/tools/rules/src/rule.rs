@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use runner::system::with_own_prints;
+use runner::system::{PanicTrace, with_own_prints};
 use runner::virtual_time::watched;
 
 use crate::cluster::{Cluster, NODES};
@@ -57,15 +57,18 @@ impl Rule {
         let written = story.clone();
         let logs = Logs::new();
         let printed = logs.clone();
+        let trace = PanicTrace::default();
+        let captured = trace.clone();
         // `rand` and `HashMap` seed themselves once per thread, so only a new thread is deterministic.
         let test = move |watchdog| {
+            captured.capture_on_this_thread();
             printed.collect_on_this_thread();
             simulate_standard_library(seed);
             let mut cluster = Cluster::new(subject, seed, watchdog, written);
             outcome_of(|| steps(&mut cluster))
         };
 
-        let explain = |why: String| format!("{story}{}\n{why}", logs.excerpt());
+        let explain = |why: String| format!("{story}{}{}\n{why}", logs.excerpt(), trace.frames());
         match with_own_prints(|| watched(NODES.len(), test)) {
             Ok(Outcome::Broken(why)) => Outcome::Broken(explain(why)),
             Ok(Outcome::OtherBug(why)) => Outcome::OtherBug(explain(why)),

@@ -13,6 +13,7 @@ use runner::cluster::watchdog::Watchdog;
 use runner::console::{self, Console, print};
 use runner::run::ctrl_c::CtrlC;
 use runner::run::{RunInputs, run};
+use runner::system::PanicTrace;
 use tokio::task::spawn_blocking;
 use world::checker::{Finding, Verdict};
 use world::error::Error;
@@ -26,7 +27,7 @@ use world::workload::check_scenario;
 use self::conclude::{conclude_with, print_what_is_left};
 use self::delay::account_for;
 use self::scenario_file::write_scenario;
-use crate::command::subprocess::updates;
+use crate::command::subprocess::updates::{self, Update};
 use crate::options::Options;
 use crate::options::plan_source::PlanSource;
 use crate::output::panics::panics;
@@ -179,11 +180,15 @@ async fn execute(
         ctrl_c: &mut *ctrl_c,
         watchdog: watchdog.clone(),
     };
+    let trace = PanicTrace::default();
+    trace.capture_on_this_thread();
     let (recording, outcome) = run(&options.run_settings(), inputs).await;
 
     // Judging a long history is slow, so do it on another thread and keep listening for Ctrl-C.
     let ended = EndedRun { options, seed, store: store.clone(), console, watchdog };
-    let judging = spawn_blocking(move || ended.write_and_judge(recording, outcome, caveats));
+    let judging = spawn_blocking(move || {
+        with_backtrace(&trace, || ended.write_and_judge(recording, outcome, caveats))
+    });
     tokio::select! {
         biased;
         () = ctrl_c.pressed() => {
@@ -194,6 +199,24 @@ async fn execute(
         }
         judged = judging => judged.unwrap_or_else(|failure| resume_unwind(failure.into_panic())),
     }
+}
+
+/// Shows a panic's backtrace after the output of `conclude`. `watch` needs it earlier, before the run's diagnosis.
+fn with_backtrace(
+    trace: &PanicTrace,
+    conclude: impl FnOnce() -> Result<RunExit, Error>,
+) -> Result<RunExit, Error> {
+    let frames = trace.frames();
+    if frames.is_empty() {
+        return conclude();
+    }
+    if updates::are_requested() {
+        print(&Update::Panicked(frames).line())?;
+        return conclude();
+    }
+    let exit = conclude();
+    console::print_stderr(&format!("\n{}", frames.trim_end()));
+    exit
 }
 
 /// A run whose nodes have stopped. It has yet to be judged and stored.

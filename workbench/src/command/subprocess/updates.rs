@@ -24,6 +24,8 @@ pub enum Update {
     /// Lines that say why the simulation of this server is unreliable.
     Warned(String),
     Shrunk(ShrinkResult),
+    /// The backtrace of the run's first panic.
+    Panicked(String),
     /// The command's run isn't valid.
     Diagnosed(Diagnosis),
 }

@@ -28,6 +28,7 @@ pub(super) struct SeedRerun<'a> {
     pub search: Option<ShrinkResult>,
     /// `None` if the run is valid, or if the command has failed.
     pub diagnosis: Option<Diagnosis>,
+    backtrace: String,
     pub exit: Pin<Box<dyn Future<Output = Result<Finished, Error>> + 'a>>,
 }
 
@@ -36,7 +37,11 @@ impl SeedRerun<'_> {
         match update {
             Update::Warned(warning) => self.warnings.push(warning),
             Update::Shrunk(search) => self.search = Some(search),
-            Update::Diagnosed(diagnosis) => self.diagnosis = Some(diagnosis),
+            Update::Panicked(frames) => self.backtrace = frames,
+            Update::Diagnosed(mut diagnosis) => {
+                diagnosis.clues += &self.backtrace;
+                self.diagnosis = Some(diagnosis);
+            }
         }
     }
 
@@ -90,7 +95,13 @@ impl<O: Observer> Round<'_, O> {
                 .await
         });
 
-        let mut rerun = SeedRerun { warnings: vec![], search: None, diagnosis: None, exit };
+        let mut rerun = SeedRerun {
+            warnings: vec![],
+            search: None,
+            diagnosis: None,
+            backtrace: String::new(),
+            exit,
+        };
         while rerun.diagnosis.is_none() {
             tokio::select! {
                 biased;
@@ -119,8 +130,9 @@ impl<O: Observer> Round<'_, O> {
 
     /// An outcome with the report of a seed that was valid in the sweep. The caller adds the headline.
     pub(super) async fn valid_run(&self, rerun: SeedRerun<'_>) -> Result<RoundOutcome, Error> {
+        let backtrace = rerun.backtrace.clone();
         let report = self.report(rerun).await?;
-        let text = remarks(&Store::folder(&self.latest()));
+        let text = remarks(&Store::folder(&self.latest())) + &backtrace;
         Ok(RoundOutcome { report, ..RoundOutcome::of(RoundKind::Valid, "", text) })
     }
 }

@@ -187,6 +187,9 @@ impl Tasks {
 
     pub(super) fn record_activity(&self) {
         self.recorder.start(ActivityLog::new(self.nodes.len()));
+        if let Some(trace) = &self.program.panic_trace {
+            trace.capture_on_this_thread();
+        }
         if !matches!(self.program.inspection, Inspection::Off) {
             self.record_states();
         }

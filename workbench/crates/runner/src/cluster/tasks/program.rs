@@ -16,7 +16,7 @@ use super::ports::Wiring;
 use super::server_type::ServerType;
 use super::{own_process, own_runtime};
 use crate::console::print_stderr;
-use crate::system::{self, Use, Uses};
+use crate::system::{self, PanicTrace, Use, Uses};
 
 /// The code of a simulated node. It turns an inbox, an outbox and a seed into a future that runs the node.
 #[derive(Clone)]
@@ -38,6 +38,7 @@ pub struct Program {
     /// The cost so far of running nodes in separate processes. See `counting_turns`.
     turns: Arc<AtomicU64>,
     pub(super) inspection: Inspection,
+    pub(super) panic_trace: Option<PanicTrace>,
 }
 
 impl Program {
@@ -83,6 +84,7 @@ impl Program {
             uses,
             turns,
             inspection,
+            panic_trace: None,
         }
     }
 
@@ -159,6 +161,12 @@ impl Program {
     /// simulation lets a node's process run, and a larger, fixed amount each time it starts a process.
     pub fn counting_turns(&self, turns: Arc<AtomicU64>) -> Program {
         Program { turns, ..self.clone() }
+    }
+
+    /// A copy that keeps the backtrace of a recorded run's first panic in `trace`.
+    #[doc(hidden)]
+    pub fn tracing_panics(&self, trace: &PanicTrace) -> Program {
+        Program { panic_trace: Some(trace.clone()), ..self.clone() }
     }
 
     /// A copy that records state as `inspection` specifies.
