@@ -3,7 +3,7 @@
 # Most goals are forwarded to the program in workbench/crates/make, which knows the stages, the challenges and the
 # variables. The end of this file defines how. The file must work with make 3.81, the version that macOS has.
 
-.PHONY: short_help help run simulate sweep shrink compare watch lab progress report diff new remove prune build \
+.PHONY: short_help help run simulate sweep shrink compare watch lab debug progress report diff new remove prune build \
 	test test-changed test-all test-rest test-browser lint book site book-serve bench bench-sweeps fuzz soak \
 	dist maelstrom clean no_variables
 
@@ -13,7 +13,7 @@ short_help: no_variables
 help: no_variables
 	@sh workbench/scripts/help.sh all
 
-run simulate sweep shrink compare watch lab:
+run simulate sweep shrink compare watch lab debug:
 	@$(reject_stray_word)$(forward) $(FLAGS)
 
 progress report diff new remove prune:
@@ -95,7 +95,7 @@ maelstrom: no_variables
 
 clean: no_variables
 	$(CARGO) clean
-	rm -rf target/make target/removed target/watch
+	rm -rf target/debugger target/failures target/make target/removed target/watch
 
 # Rejects any variable on the command line. Without one, the program doesn't need to be built.
 no_variables:

@@ -71,6 +71,9 @@ For watch, lab and book-serve:
                                       as behind a reverse proxy
 
 More commands:
+make debug MODULE=mine AT=n1@2.392    repeat the latest failure in a debugger,
+                                      and stop at that node and time
+                                      (SEED=, SCENARIO=, DEBUGGER=lldb)
 make lab PUZZLE=figure-8              open one of the puzzles
 make test MODULE=mine                 check that one stage meets its challenge
                                       (CHALLENGE=, SEED=, SEEDS=, FLAGS=)

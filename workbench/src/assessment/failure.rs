@@ -61,6 +61,14 @@ impl MissedCheckpoint {
 }
 
 impl Failure {
+    pub fn is_runaway(&self) -> bool {
+        match self {
+            Failure::Checkpoint(missed) => missed.outcome.is_runaway(),
+            Failure::Seed(outcome) => outcome.is_runaway(),
+            _ => false,
+        }
+    }
+
     /// What went wrong, in a sentence or two.
     pub fn headline(&self) -> String {
         match self {

@@ -21,7 +21,7 @@ mod swept;
 use std::ops::ControlFlow;
 
 use tokio::time::Instant;
-use workbench_make::{Goal, Invocation, Variable};
+use workbench_make::{Goal, Invocation, Variable, latest_failure};
 use world::error::Error;
 use world::text::wrap;
 
@@ -112,6 +112,12 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
             self.progress.doing("all runs are valid; running any rule tests");
             self.run_rule_tests().await?
         };
+        if let (Err(failure), Some(stage)) = (&result, self.requirements.subject.stage()) {
+            match self.explain_command(failure) {
+                Some(command) => latest_failure::remember(&command),
+                None => latest_failure::forget(stage),
+            }
+        }
         Ok(Assessment { result, swept })
     }
 
@@ -341,6 +347,9 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         }
         if let Some(command) = self.explain_command(failure) {
             text += &format!("To see why: {command}\n");
+            if failure.is_runaway() {
+                text += &latest_failure::debugging_advice(&command);
+            }
         }
         if let Failure::Checkpoint(missed) = failure {
             text += &self.shrinking_advice(missed);

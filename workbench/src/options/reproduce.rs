@@ -43,6 +43,17 @@ impl Options {
         Some(lab.with(Variable::Scenario, self.store.join("latest/scenario.toml").to_str()?))
     }
 
+    /// The `make simulate` for the scenario in a run's `folder`, if make has started this command for a stage.
+    pub(crate) fn simulate_stored(&self, folder: &Path) -> Option<String> {
+        let make = Invocation::read(self.reproduced_by.as_ref().or(self.reproduce_with.as_ref())?)?;
+        // The next run moves the link `latest`.
+        let scenario = folder.join("scenario.toml").canonicalize().ok()?;
+        let scenario = scenario.strip_prefix(env::current_dir().ok()?).unwrap_or(&scenario);
+        let simulate =
+            Invocation::of(Goal::Simulate).with(Variable::Stage, make.get(Variable::Stage)?);
+        Some(simulate.with(Variable::Scenario, scenario.to_str()?).to_string())
+    }
+
     /// The command that reproduces the run with `seed`.
     pub fn reproduce(&self, seed: impl fmt::Display) -> String {
         let command = match (&self.reproduced_by, &self.reproduce_with) {

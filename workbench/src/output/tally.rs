@@ -67,6 +67,11 @@ impl SmallestRun {
 }
 
 impl Tally {
+    /// The first run with each kind of failure.
+    pub(crate) fn first_failures(&self) -> &[SeedOutcome] {
+        self.groups.first_failures()
+    }
+
     /// Adds an outcome. Call this in the order of the seeds.
     pub fn add(&mut self, outcome: SeedOutcome) {
         self.runs += 1;

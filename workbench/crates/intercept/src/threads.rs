@@ -2,7 +2,9 @@
 
 use std::ffi::c_void;
 use std::mem::MaybeUninit;
+use std::os::unix::thread::JoinHandleExt;
 use std::panic::resume_unwind;
+use std::thread::JoinHandle;
 use std::{ptr, thread};
 
 /// Calls `work` on a thread whose `eprintln!` reaches the C library, even in a test.
@@ -30,4 +32,30 @@ pub fn without_capture<T: Send>(work: impl FnOnce() -> T + Send) -> T {
         }
     }
     result.expect("a new thread").unwrap_or_else(|panic| resume_unwind(panic))
+}
+
+/// Renames the current thread, as a debugger shows it. Linux allows only 15 bytes, so the start of a longer name is kept.
+pub fn set_name(name: &str) {
+    let mut bytes: Vec<u8> = name.bytes().take(15).collect();
+    bytes.push(0);
+    // SAFETY: The name ends with a zero byte.
+    unsafe {
+        #[cfg(target_os = "linux")]
+        libc::pthread_setname_np(libc::pthread_self(), bytes.as_ptr().cast());
+        #[cfg(target_os = "macos")]
+        libc::pthread_setname_np(bytes.as_ptr().cast());
+    }
+}
+
+/// Makes a debugger stop in `thread`, as after Ctrl-C. Without a debugger, this ends the process.
+pub fn interrupt(thread: &JoinHandle<()>) {
+    // SAFETY: The handle keeps the thread's ID valid.
+    unsafe { libc::pthread_kill(thread.as_pthread_t() as _, libc::SIGINT) };
+}
+
+/// The scripts of `make debug` set a breakpoint on this function.
+#[unsafe(no_mangle)]
+#[inline(never)]
+pub extern "C" fn workbench_stop() {
+    std::hint::black_box("keeps the call from being optimised away");
 }

@@ -5,7 +5,7 @@ use crate::goal::Variable::{
     AllowedHost, Bench, Bin, Challenge, Draw, Faults, Flags, From, Maelstrom, Port, Scenario, Seed,
     Stage,
 };
-use crate::goal::{Goal, PUZZLE, Variable};
+use crate::goal::{AT, DEBUG, DEBUGGER, Goal, PUZZLE, Variable, variables_of};
 use crate::invocation::Invocation;
 use crate::shell;
 
@@ -29,6 +29,9 @@ impl MakeArgs<'_> {
         for name in &self.names {
             if *name == PUZZLE && self.goals.contains(&Goal::Lab.name()) {
                 invocation = invocation.with_puzzle(self.value(name).trim_ascii());
+                continue;
+            }
+            if [AT, DEBUGGER].contains(name) && self.goals.contains(&DEBUG) {
                 continue;
             }
             let variable = self.with_effect(name)?;
@@ -86,7 +89,7 @@ impl MakeArgs<'_> {
     #[doc(hidden)]
     pub fn other_goal_with(&self, goal: Goal, variable: Variable) -> Option<&str> {
         let mut others = self.goals.iter().copied().filter(|other| *other != goal.name());
-        others.find(|other| self.has(variable) && Goal::named(other).takes().contains(&variable))
+        others.find(|other| self.has(variable) && variables_of(other).contains(&variable))
     }
 
     /// Whether `goal` is `make test`, and a value is probably meant for other goals: it is exported, or `make test`
@@ -103,11 +106,11 @@ impl MakeArgs<'_> {
         self.names.contains(&"STAGE") || self.applies(Goal::Test, Stage)
     }
 
-    fn value(&self, name: &str) -> String {
+    pub(crate) fn value(&self, name: &str) -> String {
         (self.environment)(name).unwrap_or_default()
     }
 
-    fn has(&self, variable: Variable) -> bool {
+    pub(crate) fn has(&self, variable: Variable) -> bool {
         self.names.iter().any(|name| Variable::named(name) == Some(variable))
     }
 
@@ -116,7 +119,7 @@ impl MakeArgs<'_> {
         let (mut command, mut taken) = ("make".to_owned(), String::new());
         for goal in &self.goals {
             command += &format!(" {goal}");
-            for &variable in Goal::named(goal).takes() {
+            for &variable in variables_of(goal) {
                 if Variable::named(name) == Some(variable) {
                     return Ok(variable);
                 }
@@ -124,6 +127,8 @@ impl MakeArgs<'_> {
             }
             if Goal::named(goal) == Goal::Lab {
                 taken += &format!(" {PUZZLE}=");
+            } else if *goal == DEBUG {
+                taken += &format!(" {AT}= {DEBUGGER}=");
             }
         }
         let taken = if taken.is_empty() { " no variables" } else { &taken };

@@ -105,6 +105,26 @@ pub fn optimised_workbench(packages: &[&str]) -> Result<PathBuf, MakeError> {
     output_folder(command, &packages.join(" and "))
 }
 
+/// Builds a stage's simulation with variables for a debugger, and returns its path. No other crate is compiled again.
+pub(crate) fn for_debugger(package: &str) -> Result<PathBuf, MakeError> {
+    let folder = Path::new("target/debugger");
+    std::fs::create_dir_all(folder).map_err(MakeError::path("create", folder))?;
+    let [unoptimised, with_variables] = ["opt-level=0", "debug=true"]
+        .map(|setting| format!("profile.dev.package.{package}.{setting}"));
+    let mut command = Build::simulation(package, Profile::Dev).command(&[
+        "--config",
+        &unoptimised,
+        "--config",
+        &with_variables,
+    ]);
+
+    // At its usual path, the program would replace the one that `make watch` is running.
+    let program = folder.join(simulation_of(package));
+    command.arg(format!("--emit=link={}", program.display()));
+    let status = command.status().map_err(MakeError::path("run", "cargo"))?;
+    if status.success() { Ok(program) } else { Err(MakeError::Failed(status)) }
+}
+
 /// Runs a cargo command, which must include [`JSON_MESSAGES`]. Returns the folder of the last program that was built.
 fn output_folder(mut command: Command, packages: &str) -> Result<PathBuf, MakeError> {
     command.stderr(Stdio::inherit());

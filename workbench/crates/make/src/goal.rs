@@ -73,6 +73,17 @@ named! {
 /// `make lab PUZZLE=…` selects a puzzle. This isn't a [`Variable`], because a new variant would be a breaking change.
 pub(crate) const PUZZLE: &str = "PUZZLE";
 
+/// `make debug` is a [`Goal::Simulate`] in a debugger. Like `PUZZLE`, it and its own variables can't be variants.
+#[doc(hidden)]
+pub const DEBUG: &str = "debug";
+pub(crate) const AT: &str = "AT";
+pub(crate) const DEBUGGER: &str = "DEBUGGER";
+
+/// The variables of the goal with this name.
+pub(crate) fn variables_of(goal: &str) -> &'static [Variable] {
+    if goal == DEBUG { Goal::Simulate.takes() } else { Goal::named(goal).takes() }
+}
+
 impl Goal {
     /// Looks up a goal by name. An unknown name gives `Other`.
     pub fn named(name: &str) -> Goal {

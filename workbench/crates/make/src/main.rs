@@ -24,7 +24,7 @@ use workbench_make::course::Course;
 use workbench_make::recipe::{self, Builder, Context, LastStep};
 use workbench_make::workspace::StageCrate;
 use workbench_make::{
-    Build, Goal, Invocation, MakeArgs, MakeError, Pgo, Variable, Workspace, own_stage,
+    Build, DEBUG, Goal, Invocation, MakeArgs, MakeError, Pgo, Variable, Workspace, own_stage,
 };
 
 fn main() -> ExitCode {
@@ -65,6 +65,7 @@ fn follow_arguments() -> Result<LastStep, MakeError> {
         [flag, stage, call @ ..] if flag == "--assess" => {
             assess(workspace, stage, &Call::read(call)?)
         }
+        [goal, call @ ..] if goal == DEBUG => debug(workspace, &Call::read(call)?),
         [goal, call @ ..] => follow_goal(workspace, Goal::named(goal), &Call::read(call)?),
         [] => Err(not_from_makefile()),
     }
@@ -140,6 +141,16 @@ fn follow_goal(workspace: &Workspace, goal: Goal, call: &Call) -> Result<LastSte
         print_stderr(&note);
     }
     Ok(last_step)
+}
+
+fn debug(workspace: &Workspace, call: &Call) -> Result<LastStep, MakeError> {
+    if let Some(note) = call.typed.note(Goal::Simulate) {
+        print_stderr(&note);
+    }
+    let asked = &call.typed.invocation(Goal::Simulate)?;
+    let workspace = &prepare_stages(workspace)?;
+    recipe::notes(asked, workspace).iter().for_each(|note| print_stderr(note));
+    recipe::debug(&call.context(asked, workspace), &call.typed)
 }
 
 /// `make test` has already followed its goal, so this prints no notes.

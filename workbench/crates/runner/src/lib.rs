@@ -4,6 +4,8 @@
 
 pub mod cluster;
 pub mod console;
+#[doc(hidden)]
+pub mod debugger;
 pub mod run;
 pub mod system;
 pub mod virtual_time;

@@ -16,7 +16,7 @@ use runner::run::{RunInputs, run};
 use runner::system::PanicTrace;
 use tokio::task::spawn_blocking;
 use world::checker::{Finding, Verdict};
-use world::error::Error;
+use world::error::{Error, NO_VERDICT};
 use world::names::NodeNames;
 use world::plan::Plan;
 use world::record::journal::Journal;
@@ -65,12 +65,23 @@ pub(crate) struct RunExit {
     pub status: u8,
     /// Whether the run got past its set-up and then failed in a way that a smaller run could reproduce.
     is_shrinkable: bool,
+    pub has_stalled: bool,
 }
 
 impl RunExit {
     /// Prints why the run has no verdict, and returns a `RunExit` with the exit status for `error`.
     pub fn without_verdict(error: &Error, seed: u64) -> RunExit {
-        RunExit { status: no_verdict(error, seed), is_shrinkable: false }
+        RunExit {
+            status: no_verdict(error, seed),
+            is_shrinkable: false,
+            has_stalled: matches!(error, Error::Stalled { .. }),
+        }
+    }
+
+    /// Whether the nodes have failed, as opposed to passing, or the command being rejected or interrupted.
+    pub fn has_failed(&self) -> bool {
+        self.status == NO_VERDICT
+            || Verdict::of_exit_status(self.status).is_some_and(|verdict| verdict != Verdict::Valid)
     }
 
     /// If the run can be shrunk, prints the command to do so. `options` are the flags as the user typed them.
@@ -91,6 +102,7 @@ impl RunExit {
         RunExit {
             status: verdict.exit_status(),
             is_shrinkable: verdict == Verdict::Invalid && !misses_targets && !is_excused,
+            has_stalled: false,
         }
     }
 }

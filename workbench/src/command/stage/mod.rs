@@ -1,5 +1,6 @@
 //! The commands of a stage's `simulate` example, which runs the stage's server in virtual time.
 
+mod debug;
 mod lab;
 mod shrink;
 
@@ -15,10 +16,12 @@ use runner::console::{Console, Terminal, print_stderr};
 use runner::run::ctrl_c::CtrlC;
 use runner::system::remove_created_files;
 use runner::virtual_time::in_virtual_time_with_seed;
+use workbench_make::latest_failure;
 use world::checker::Verdict;
 use world::error::Error;
 use world::text::wrap;
 
+use self::debug::DebugArguments;
 use self::shrink::ShrinkArguments;
 use super::arguments::parse;
 use super::assess::AssessArguments;
@@ -29,6 +32,7 @@ use super::prune::PruneArguments;
 use super::single_run::series::NoTestCount;
 use super::single_run::{FindCaveats, PreparedRun, RunExit};
 use super::status_line::StatusLine;
+use super::subprocess::updates;
 use super::sweep::SweepArguments;
 use crate::options::Options;
 use crate::simulation::caveat::compare;
@@ -50,6 +54,8 @@ enum SimulateCommand {
     Assess(AssessArguments),
     #[command(hide = true)]
     Lab,
+    #[command(hide = true)]
+    Debug(Box<DebugArguments>),
     // Lets `make prune` use a `simulate` example that is already built, instead of building the workbench.
     #[command(hide = true)]
     Prune(PruneArguments),
@@ -81,6 +87,7 @@ pub fn simulate_program(program: Program) -> ExitCode {
         Ok(SimulateCommand::Shrink(arguments)) => exit(shrink(program, &arguments, terminal)),
         Ok(SimulateCommand::Outcomes(arguments)) => exit(arguments.run(&program)),
         Ok(SimulateCommand::Assess(arguments)) => exit(arguments.run(terminal)),
+        Ok(SimulateCommand::Debug(arguments)) => exit(arguments.run(&program)),
         Ok(SimulateCommand::Lab) => exit(lab::answer(&program)),
         Ok(SimulateCommand::Prune(arguments)) => print_and_exit(arguments.run()),
         Err(status) => status,
@@ -127,6 +134,17 @@ fn test(program: Program, mut options: Options, terminal: Terminal) -> Result<u8
         print_stderr(&format!("\n{}", paragraph.trim_end()));
     }
     ended.suggest_shrinking(&options, seed);
+    // A command that has started this one knows a more lasting way to reproduce the run.
+    if ended.has_failed() && !updates::are_requested() {
+        let command = match options.reproduced_by {
+            Some(_) => options.simulate_stored(&options.store.join("latest")).unwrap_or_default(),
+            None => options.reproduce(seed),
+        };
+        latest_failure::remember(&command);
+        if ended.has_stalled {
+            latest_failure::debugging_advice(&command).lines().for_each(print_stderr);
+        }
+    }
     Ok(ended.status)
 }
 

@@ -125,10 +125,10 @@ impl Tester for StageProgram {
         let mut command = self.command("test", &from_seed(flags, seed));
         let finished = child::run(updates::request(&mut command).arg("--store").arg(&store)).await;
         let _ = fs::remove_dir_all(store);
-        match finished.ok()?.stdout.lines().find_map(Update::read)? {
+        finished.ok()?.stdout.lines().find_map(|line| match Update::read(line)? {
             Update::Diagnosed(diagnosis) => Some(diagnosis),
-            Update::Warned(_) | Update::Shrunk(_) => None,
-        }
+            Update::Warned(_) | Update::Shrunk(_) | Update::Panicked(_) => None,
+        })
     }
 
     fn test_command(&self, flags: &[&str]) -> String {

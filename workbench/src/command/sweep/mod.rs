@@ -11,6 +11,7 @@ use runner::cluster::program::NodeCommand;
 use runner::cluster::tasks::Program;
 use runner::console::{self, Console, Terminal, print_stderr};
 use tokio::time::Instant;
+use workbench_make::latest_failure;
 use world::error::Error;
 use world::numbers::whole;
 use world::text::{counted, wrap};
@@ -146,6 +147,7 @@ pub(super) fn sweep(
     if let Nodes::Simulated(program) = nodes {
         let advice = advice(program, options, &tally, &mut interrupt);
         advice.iter().for_each(|advice| print_stderr(advice.trim_end()));
+        prepare_debugging(options, &tally, &store);
     }
     if let Some(remark) = remark_on_service_call(options).filter(|_| nodes.have_called_service()) {
         print_stderr(wrap("", "", &remark).trim_end());
@@ -160,6 +162,20 @@ pub(super) fn sweep(
         print_stderr(&format!("Stopped after {runs} of {count}. To remove them: {removal}"));
     }
     if interrupt.is_requested() { Err(Error::Interrupted) } else { Ok(tally.exit_status()) }
+}
+
+/// Tells `make debug` about the failing run that a simulated sweep has shown. After a stall, prints that command.
+fn prepare_debugging(options: &Options, tally: &Tally, store: &Store) {
+    let failures = tally.first_failures();
+    if let Some(stalled) = failures.iter().find(|outcome| outcome.is_runaway()) {
+        latest_failure::debugging_advice(&options.reproduce(stalled.seed))
+            .lines()
+            .for_each(print_stderr);
+    }
+    if let Some(first) = failures.first() {
+        let example = options.simulate_stored(&store.path().join(EXAMPLE));
+        latest_failure::remember(&example.unwrap_or_else(|| options.reproduce(first.seed)));
+    }
 }
 
 /// Checks the nodes before the sweep starts. Returns an error if a problem would break every run. May return a note for

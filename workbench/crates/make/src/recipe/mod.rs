@@ -2,6 +2,7 @@
 
 mod context;
 mod custom_workload;
+mod debug;
 mod diff;
 mod flags;
 mod maelstrom;
@@ -18,6 +19,7 @@ pub use self::names::notes;
 #[doc(hidden)]
 pub use self::names::stage_meant_by;
 use self::names::with_canonical_names;
+use crate::args::MakeArgs;
 use crate::build::Profile;
 use crate::error::{MakeError, reject};
 use crate::goal::{Goal, Variable};
@@ -73,6 +75,13 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
 pub fn assess(make: &Context) -> Result<LastStep, MakeError> {
     let make = &Context { asked: &with_canonical_names(make), ..*make };
     Ok(LastStep::Start(Box::new(runs::assess(make)?)))
+}
+
+/// The recipe of `make debug`.
+#[doc(hidden)]
+pub fn debug(make: &Context, typed: &MakeArgs) -> Result<LastStep, MakeError> {
+    let make = &Context { asked: &with_canonical_names(make), ..*make };
+    Ok(LastStep::Start(Box::new(debug::debug(make, typed)?)))
 }
 
 fn check_test(make: &Context) -> Result<(), MakeError> {

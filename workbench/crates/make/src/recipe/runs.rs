@@ -23,7 +23,7 @@ fn profile_for(seeds: &str) -> Profile {
 }
 
 /// What to do if a stage can't simulate a custom workload.
-const BORROW_OR_COPY: &str = "use `make run`, `make sweep` or `make shrink`, which then start real processes, or create a \
+pub(super) const BORROW_OR_COPY: &str = "use `make run`, `make sweep` or `make shrink`, which then start real processes, or create a \
                               stage for its challenge with `make new`";
 
 pub(super) fn run(make: &Context) -> Result<Command, MakeError> {

@@ -27,6 +27,7 @@ use tokio::runtime::Handle;
 use world::time::Time;
 
 use super::failure;
+use crate::debugger::{self, NodeStep};
 
 thread_local! {
     /// The allocator's growth check takes no argument, so it finds the vitals here.
@@ -182,6 +183,11 @@ impl Vitals {
     pub fn start_step(&self, node: usize) {
         self.halt_if_abandoned();
         self.steps.increment();
+        if let Some(listener) = debugger::LISTENER.get() {
+            intercept::suspended(|| {
+                listener(NodeStep { node, clock: self.clock.get(), time: self.now() })
+            });
+        }
         self.last_node.set(node as u64);
         self.is_in_step.store(true, Ordering::Relaxed);
         self.reset_step();

@@ -67,6 +67,10 @@ impl<'a> Watcher<'a> {
         Some(runaway.into_error(vitals.when(), &self.watchdog.last_delivered(self.nodes)))
     }
 
+    pub fn forget_stall(&mut self) {
+        self.detector = StallDetector::default();
+    }
+
     /// Keeps the simulation from using more memory.
     pub fn abandon(&self) {
         self.watchdog.vitals.abandon();

@@ -4,6 +4,7 @@ use std::fs;
 use std::time::Duration;
 
 use tokio::time::{Instant, timeout};
+use workbench_make::latest_failure;
 use world::error::Error;
 use world::text::counted;
 
@@ -74,6 +75,9 @@ impl<O: Observer> Round<'_, O> {
     /// Shows a failure's footer, and then waits for its report.
     pub(super) async fn conclude(&self, explained: Explained<'_>) -> Result<RoundOutcome, Error> {
         let Explained { failed, rerun } = explained;
+        if let Some(command) = &failed.command {
+            latest_failure::remember(command);
+        }
         self.observer.explained(&failed, FailurePart::Footer);
         if self.interruption.is_requested() {
             return Err(Error::Interrupted);
@@ -199,6 +203,11 @@ impl<O: Observer> Round<'_, O> {
 
 /// Explains a failure with no more than the sweep knows about it.
 pub(super) fn without_rerun<'a>(mut failed: FailedRound, failing: &SeedOutcome) -> Explained<'a> {
+    if failing.is_runaway()
+        && let Some(command) = &failed.command
+    {
+        failed.advice += &latest_failure::debugging_advice(command);
+    }
     let diagnosis = Diagnosis::of_outcome(failing);
     failed.run = Some(ShownRun { seed: failing.seed, search: None, diagnosis });
     Explained { failed, rerun: None }

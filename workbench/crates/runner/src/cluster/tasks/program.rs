@@ -163,6 +163,24 @@ impl Program {
         Program { turns, ..self.clone() }
     }
 
+    /// Whether the nodes run in processes of their own.
+    #[doc(hidden)]
+    pub fn has_processes(&self) -> bool {
+        self.has_processes
+    }
+
+    /// Whether the nodes run on runtimes of their own.
+    #[doc(hidden)]
+    pub fn has_runtimes(&self) -> bool {
+        self.has_runtimes
+    }
+
+    /// A copy that runs no trials before a simulation, because their result is already known.
+    #[doc(hidden)]
+    pub fn without_trials(&self, has_runtimes: bool) -> Program {
+        Program { server: None, has_runtimes, ..self.clone() }
+    }
+
     /// A copy that keeps the backtrace of a recorded run's first panic in `trace`.
     #[doc(hidden)]
     pub fn tracing_panics(&self, trace: &PanicTrace) -> Program {

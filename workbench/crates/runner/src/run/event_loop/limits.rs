@@ -7,6 +7,7 @@ use world::text::wrap;
 use super::EventLoop;
 use crate::cluster::Cluster;
 use crate::cluster::runaway::Runaway;
+use crate::debugger;
 use crate::run::pace::Lap;
 use crate::system::cpu_time;
 
@@ -42,6 +43,7 @@ impl EventLoop<'_> {
         match self.pace.check(self.moment, cpu_time(), self.traffic_limits.second.messages) {
             Lap::New => self.watchdog.vitals.samples.lock().clear(),
             Lap::InTime => {}
+            Lap::TooSlow if debugger::is_attached() => {}
             Lap::TooSlow => self.fail_for_runaway(self.explain_crawl()),
         }
     }

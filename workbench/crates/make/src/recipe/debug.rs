@@ -1,0 +1,92 @@
+//! `make debug`: chooses a run and a debugger, and builds the stage for it. The stage's simulation does the rest.
+
+use std::env;
+use std::path::PathBuf;
+use std::process::Command;
+
+use super::context::Context;
+use super::custom_workload;
+use super::runs::{BORROW_OR_COPY, last_flags, scenario_or_challenge, single_run};
+use crate::args::MakeArgs;
+use crate::error::{MakeError, reject};
+use crate::goal::Variable::{Challenge, Draw, Faults, Flags, Scenario, Seed};
+use crate::goal::{AT, DEBUGGER};
+use crate::invocation::Invocation;
+use crate::{build, latest_failure, shell};
+
+pub(super) fn debug(make: &Context, typed: &MakeArgs) -> Result<Command, MakeError> {
+    if make.asked.get(Seed).is_some() || make.asked.get(Scenario).is_some() {
+        return command(make, typed);
+    }
+    let asked = &latest(make, typed)?;
+    let more_flags = &shell::words(asked.get_or(Flags, ""));
+    command(&Context { asked, more_flags, ..*make }, typed)
+}
+
+fn latest(make: &Context, typed: &MakeArgs) -> Result<Invocation, MakeError> {
+    let stage = make.stage()?;
+    if let Some(variable) = [Challenge, Flags, Faults, Draw].iter().find(|one| typed.has(**one)) {
+        let name = variable.name();
+        return reject(&format!(
+            "{name}= has no effect on the latest failure: choose a run with SEED="
+        ));
+    }
+    latest_failure::read(make.workspace.root(), stage).ok_or_else(|| {
+        MakeError::Asked(format!(
+            "no failing simulation of {stage} is on record, and a rule test can't be repeated here.\n\
+             Choose a run with SEED= or SCENARIO=, or find one: make shrink MODULE={stage}"
+        ))
+    })
+}
+
+fn command(make: &Context, typed: &MakeArgs) -> Result<Command, MakeError> {
+    let stage = make.stage()?;
+    let mut flags = scenario_or_challenge(make)?;
+    flags.extend(last_flags(make, &single_run(make, make.asked)?));
+    custom_workload::require_in(make, stage, BORROW_OR_COPY)?;
+    let debugger = find_debugger(typed.value(DEBUGGER).trim())?;
+
+    let own = make.workspace.stage_crate(stage);
+    let mut command = Command::new(build::for_debugger(&own.package)?);
+    command.args(["debug", "--sources"]).arg(own.folder.join("src"));
+    if let Some(debugger) = debugger {
+        command.arg("--debugger").arg(debugger);
+    }
+    // An exported variable with so short a name is probably meant for another program.
+    if typed.names.contains(&AT) && !typed.value(AT).trim().is_empty() {
+        command.arg(format!("--at={}", typed.value(AT)));
+    }
+    command.args(flags);
+    Ok(command)
+}
+
+/// The program that `DEBUGGER=` names, or else the system's usual one. With `none`, an editor starts the debugger.
+fn find_debugger(asked: &str) -> Result<Option<PathBuf>, MakeError> {
+    let names = match asked {
+        "none" => return Ok(None),
+        "" if cfg!(target_os = "macos") => vec!["lldb", "gdb"],
+        "" => vec!["gdb", "lldb"],
+        // The scripts load Rust's pretty printers themselves, so the wrappers aren't needed.
+        _ if asked.contains("gdb") || asked.contains("lldb") => {
+            vec![asked.trim_start_matches("rust-")]
+        }
+        _ => {
+            return reject(&format!("{DEBUGGER}={asked}: choose gdb, lldb, or the path of either"));
+        }
+    };
+    let path = env::var_os("PATH").unwrap_or_default();
+    for name in &names {
+        let folders = env::split_paths(&path).chain([PathBuf::from(".")]);
+        let mut files = folders.map(|folder| folder.join(shell::with_home(name)));
+        if let Some(file) = files.find(|file| file.is_file()) {
+            return Ok(Some(file));
+        }
+    }
+    reject(&format!(
+        "`make debug` needs {}, but found no such program. If it has another name, pass that as {DEBUGGER}=.\n\
+         To install it on Debian or Ubuntu: sudo apt-get install {}\n\
+         To install lldb on macOS: xcode-select --install",
+        names.join(" or "),
+        if asked.contains("lldb") { "lldb" } else { "gdb" }
+    ))
+}

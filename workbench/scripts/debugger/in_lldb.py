@@ -1,0 +1,65 @@
+"""Starts the run of `make debug` in lldb or lldb-dap, and stops in the reader's code. See `debug_session.py`."""
+
+from pathlib import Path
+
+import lldb
+from debug_session import LIBRARIES, STOP_FUNCTION, Position, Session, rust_scripts
+
+
+def position_of(thread: lldb.SBThread) -> Position:
+    frame = thread.GetFrameAtIndex(0)
+    line = frame.GetLineEntry()
+    file = Path(line.GetFileSpec().fullpath or "")
+    function = frame.GetFunctionName() or ""
+    return Position(thread.GetName() or "", function, file, line.GetLine())
+
+
+def enter_own_code(session: Session, target: lldb.SBTarget) -> bool:
+    """Continues from the stop function to the node's next statement. Returns whether there is one."""
+    for file, line in session.entries:
+        target.BreakpointCreateByLocation(str(file), line)
+    process = target.GetProcess()
+    while process.GetState() == lldb.eStateStopped:
+        thread = process.GetSelectedThread()
+        move = session.next_move(position_of(thread))
+        if move == "stop" or thread.GetStopReason() == lldb.eStopReasonSignal:
+            return True
+        if move == "next":
+            thread.StepOver()
+        else:
+            process.Continue()
+    return False
+
+
+def __lldb_init_module(debugger: lldb.SBDebugger, _globals: object) -> None:
+    session = Session()
+    scripts = rust_scripts()
+    for command in [
+        f'command script import "{scripts}/lldb_lookup.py"',
+        f'command source --silent-run true "{scripts}/lldb_commands"',
+        f"settings set target.process.thread.step-avoid-regexp {LIBRARIES}",
+        "settings set interpreter.prompt-on-quit false",
+    ]:
+        debugger.HandleCommand(command)
+
+    was_asynchronous = debugger.GetAsync()
+    debugger.SetAsync(False)
+    target = debugger.CreateTarget(session.program)
+    target.BreakpointCreateByName(STOP_FUNCTION)
+    launch = target.GetLaunchInfo()
+    launch.SetArguments(session.arguments, False)
+    launch.SetWorkingDirectory(str(session.root))
+    # Many containers don't let a debugger turn off address randomisation.
+    launch.SetLaunchFlags(launch.GetLaunchFlags() & ~lldb.eLaunchFlagDisableASLR)
+    target.SetLaunchInfo(launch)
+    error = lldb.SBError()
+    target.Launch(launch, error)
+
+    if error.Fail():
+        print(f"lldb could not start the simulation: {error.GetCString()}")
+    elif enter_own_code(session, target):
+        debugger.HandleCommand("process status")
+    else:
+        print(session.never_reached())
+    target.DeleteAllBreakpoints()
+    debugger.SetAsync(was_asynchronous)

@@ -1,0 +1,280 @@
+//! The hidden `debug` command of a stage's simulation, which is behind `make debug`.
+//!
+//! The command runs twice. First, it *rehearses*: it simulates the run without a debugger, to check the moment that the
+//! user has asked for, and to learn what trial runs would reveal. It then starts a debugger, whose script in
+//! `scripts/debugger` starts this command again, with `--rehearsed`. That process simulates nothing but the one run, so
+//! no other run can hit a breakpoint.
+
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::{Arc, Once};
+use std::{env, fs};
+
+use clap::Args;
+use common::Mutex;
+use runner::cluster::tasks::{Inspection, Program};
+use runner::console::print_stderr;
+use runner::debugger::{self, NodeStep};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use world::error::Error;
+use world::names::NodeNames;
+use world::text::{escape_control, listed};
+use world::time::Time;
+
+use crate::command::status_line::StatusLine;
+use crate::options::Options;
+use crate::output::run_info::RunOutcome;
+use crate::run::{FinishedRun, KeptJournal};
+use crate::simulation::{check_server, finish_run};
+
+const SESSION: &str = "target/debugger/session.json";
+const JOURNAL: &str = "target/debugger/journal.jsonl";
+
+/// A story dates a message after the disk sync that held it back, so its code may have run this much earlier.
+const SYNC_MILLIS: i64 = 5;
+
+/// Simulates one run in a debugger
+#[derive(Args)]
+#[command(args_override_self = true)]
+pub(super) struct DebugArguments {
+    /// The folder of the server's code
+    #[arg(long, hide = true)]
+    sources: PathBuf,
+
+    /// The path of gdb or lldb. Without it, the session is only prepared
+    #[arg(long, hide = true)]
+    debugger: Option<PathBuf>,
+
+    /// Where to stop, such as n1@2.392
+    #[arg(long, hide = true)]
+    at: Option<String>,
+
+    #[arg(long, hide = true, value_parser = |json: &str| serde_json::from_str::<Rehearsal>(json))]
+    rehearsed: Option<Rehearsal>,
+
+    #[command(flatten)]
+    options: Options,
+}
+
+#[derive(Clone, Copy, Serialize, Deserialize)]
+struct Rehearsal {
+    seed: u64,
+    has_runtimes: bool,
+    stalls: bool,
+    /// The milliseconds that set-up takes.
+    set_up: i64,
+    /// The node and the time at which to stop.
+    node: usize,
+    millis: i64,
+}
+
+impl DebugArguments {
+    pub fn run(&self, program: &Program) -> Result<u8, Error> {
+        self.options.check()?;
+        // Recording the nodes' state would call `Handler::show`, and hit the breakpoints in whatever that calls.
+        let program = &program.inspected(Inspection::Off);
+        match self.rehearsed {
+            Some(rehearsal) => self.simulate_in_debugger(program, rehearsal),
+            None => self.start_debugger(self.rehearse(program)?),
+        }
+    }
+
+    fn rehearse(&self, program: &Program) -> Result<Rehearsal, Error> {
+        let seed = self.options.seed_or_random();
+        let nodes = self.options.for_seed(seed).nodes;
+        print_stderr(&format!("Debugging the run of: {}", self.options.reproduce(seed)));
+        let moment = self.at.as_ref().map(|text| parse_moment(text, &nodes)).transpose()?;
+
+        let status = StatusLine::plain("simulating the run without the debugger");
+        let hosting = check_server(program, &self.options, seed)?;
+        if hosting.program.has_processes() {
+            return Err(Error::Asked(format!(
+                "a debugger can't follow this run, because its nodes need separate processes\n\n{}",
+                hosting.note.unwrap_or_default()
+            )));
+        }
+        let has_runtimes = hosting.program.has_runtimes();
+        let node = moment.map_or(0, |(node, _)| node);
+        let steps = StepTimes::record(node);
+        let run = finish_run(program.without_trials(has_runtimes), &self.options, seed);
+        drop(status);
+        print_stderr(&describe_end(&run));
+
+        let steps = steps.lock();
+        let millis = match moment {
+            Some((_, time)) => steps.nearest(&nodes[node], time)?,
+            None => -steps.set_up,
+        };
+        let stalls = matches!(run, Err(Error::Stalled { .. }));
+        if stalls {
+            print_stderr("Type `continue`, and the debugger stops again where the node is stuck.");
+        }
+        Ok(Rehearsal { seed, has_runtimes, stalls, set_up: steps.set_up, node, millis })
+    }
+
+    fn start_debugger(&self, rehearsal: Rehearsal) -> Result<u8, Error> {
+        let program =
+            env::current_exe().map_err(Error::path("find", Path::new("the simulation")))?;
+        let mut arguments: Vec<String> =
+            env::args_os().skip(1).map(|word| word.display().to_string()).collect();
+        arguments.insert(1, format!("--rehearsed={}", json!(rehearsal)));
+        let session = json!({
+            "program": program.to_string_lossy(),
+            "arguments": arguments,
+            "node": self.options.for_seed(rehearsal.seed).nodes[rehearsal.node],
+            "sources": self.sources.to_string_lossy(),
+        });
+        fs::write(SESSION, session.to_string())
+            .map_err(Error::path("write", Path::new(SESSION)))?;
+
+        let Some(debugger) = &self.debugger else { return Ok(0) };
+        let mut command = Command::new(debugger);
+        if debugger.file_name().unwrap_or_default().to_string_lossy().contains("lldb") {
+            command.args([
+                "--source-quietly",
+                "--one-line",
+                "command script import workbench/scripts/debugger/in_lldb.py",
+            ]);
+        } else {
+            command.args(["--quiet", "--command", "workbench/scripts/debugger/in_gdb.py"]);
+        }
+        Err(Error::path("run", debugger)(command.exec()))
+    }
+
+    fn simulate_in_debugger(&self, program: &Program, rehearsal: Rehearsal) -> Result<u8, Error> {
+        let nodes = self.options.for_seed(rehearsal.seed).nodes;
+        let stop = Once::new();
+        debugger::attach(rehearsal.stalls);
+        debugger::on_step(move |NodeStep { node, clock, .. }| {
+            let millis = clock.cast_signed() - rehearsal.set_up;
+            debugger::set_thread_name(&format!(
+                "{}@{:.3}",
+                &nodes[node],
+                Time::from_millis(millis).seconds()
+            ));
+            if node == rehearsal.node && millis >= rehearsal.millis {
+                stop.call_once(|| debugger::workbench_stop());
+            }
+        });
+
+        let run = finish_run(
+            program.without_trials(rehearsal.has_runtimes),
+            &self.options,
+            rehearsal.seed,
+        );
+        print_stderr(&describe_end(&run));
+        if let KeptJournal::InMemory(journal) = run?.journal {
+            fs::write(JOURNAL, &*journal).map_err(Error::path("write", Path::new(JOURNAL)))?;
+            print_stderr(&format!("Its messages are in {JOURNAL}"));
+        }
+        Ok(0)
+    }
+}
+
+fn describe_end(run: &Result<FinishedRun, Error>) -> String {
+    let error = match run {
+        Ok(FinishedRun { results: Some(results), .. }) => {
+            return format!("The run is {}.", results.verdict.name());
+        }
+        Ok(run) => match &run.info.outcome {
+            RunOutcome::NoVerdict(error) => error.clone(),
+            _ => String::new(),
+        },
+        Err(error) => error.to_string(),
+    };
+    format!("The run has no verdict: {}", error.lines().next().unwrap_or_default())
+}
+
+/// Parses `n1@2.392` or `n1@2.392 s`.
+fn parse_moment(text: &str, nodes: &NodeNames) -> Result<(usize, Time), Error> {
+    let reject = |why: &str| Error::Asked(format!("AT={}: {why}", escape_control(text)));
+    let (name, seconds) = text.split_once('@').unwrap_or_default();
+    let Ok(time) = seconds.trim().trim_end_matches(['s', ' ']).parse() else {
+        return Err(reject("write a node and a time in seconds, as in AT=n1@2.392"));
+    };
+    match nodes.place(name.trim()) {
+        Some(node) => Ok((node, time)),
+        None => {
+            Err(reject(&format!("this run has no such node. It has {}.", listed(nodes.iter()))))
+        }
+    }
+}
+
+/// When one node ran. All values are milliseconds since the start of set-up.
+#[derive(Default)]
+struct StepTimes {
+    of_node: Vec<i64>,
+    set_up: i64,
+    /// The last step of any node.
+    end: i64,
+}
+
+impl StepTimes {
+    fn record(node: usize) -> Arc<Mutex<StepTimes>> {
+        let shared = Arc::<Mutex<StepTimes>>::default();
+        let recorded = shared.clone();
+        debugger::on_step(move |step| {
+            let mut times = recorded.lock();
+            let clock = step.clock.cast_signed();
+            times.end = clock;
+            times.set_up = clock - step.time.map_or(0, Time::millis);
+            if step.node == node && times.of_node.last() != Some(&clock) {
+                times.of_node.push(clock);
+            }
+        });
+        shared
+    }
+
+    /// The time of the step that a story's line at `time` refers to, or else of the node's next step.
+    fn nearest(&self, node: &str, time: Time) -> Result<i64, Error> {
+        let asked = time.millis();
+        let times = || self.of_node.iter().map(|clock| clock - self.set_up);
+        let just_before = times().rfind(|millis| (asked - SYNC_MILLIS..=asked).contains(millis));
+        if let Some(millis) = just_before.or_else(|| times().find(|millis| *millis > asked)) {
+            return Ok(millis);
+        }
+
+        let end = Time::from_millis(self.end - self.set_up);
+        let last = Time::from_millis(times().next_back().unwrap_or_default());
+        let problem = if time > end {
+            format!("the run ends at {end}")
+        } else {
+            format!("{node} is idle or down from then on")
+        };
+        Err(Error::Asked(format!(
+            "cannot stop at {time}, because {problem}. For the last step of {node}, use AT={node}@{:.3}",
+            last.seconds()
+        )))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_moment_is_written_as_a_story_prints_it() {
+        let parse =
+            |text| parse_moment(text, &NodeNames::numbered(2)).map_err(|error| error.to_string());
+        for text in ["n1@2.392", "n1@2.392 s", " n1 @ 2.392s "] {
+            assert_eq!(parse(text), Ok((1, Time::from_millis(2392))));
+        }
+        assert!(parse("n2@1").unwrap_err().contains("no such node"));
+        for text in ["n1", "2.392", "n1@2,392", "n1@NaN"] {
+            assert!(parse(text).unwrap_err().contains("as in AT=n1@2.392"), "{text}");
+        }
+    }
+
+    #[test]
+    fn the_stop_allows_for_a_disk_sync_and_otherwise_waits_for_the_next_step() {
+        let steps = StepTimes { of_node: vec![110, 112, 310], set_up: 10, end: 510 };
+        let stop = |millis| {
+            steps.nearest("n1", Time::from_millis(millis)).map_err(|error| error.to_string())
+        };
+        assert_eq!([100, 102, 107, 108].map(stop), [100, 102, 102, 300].map(Ok));
+        assert!(stop(400).unwrap_err().contains("n1 is idle"));
+        assert!(stop(600).unwrap_err().contains("the run ends at 0.500 s"));
+    }
+}
