@@ -50,12 +50,12 @@ impl ProgressArguments {
         let ended = until_ctrl_c(table.print_rows());
 
         // After Ctrl-C, still show the failures so far.
-        let CourseTable { status, failures, first_open, assessed, .. } = table;
+        let CourseTable { status, failures, first_open, assessed, completed, .. } = table;
         drop(status);
         print(&format!("\n{failures}"))?;
         ended?;
         print(&self.footnotes(workspace, &assessed))?;
-        print(&next(course, first_open))?;
+        print(&next(course, first_open, &completed))?;
         Ok(0)
     }
 
@@ -75,9 +75,12 @@ impl ProgressArguments {
 }
 
 /// The command and the chapter for the first step that remains.
-fn next(course: &Course, first_open: Option<&CourseStep>) -> String {
+fn next(course: &Course, first_open: Option<&CourseStep>, completed: &[(&str, &str)]) -> String {
     match first_open {
-        Some(step) => format!("Next: {}\nRead: {}\n", course.command(step, None), step.chapter),
+        Some(step) => {
+            let basis = completed.iter().find(|(_, met)| step.continues.as_deref() == Some(met));
+            format!("Next: {}\nRead: {}\n", course.command(step, basis.copied()), step.chapter)
+        }
         None if course.steps().is_empty() => String::new(),
         None => "You have completed the course.\n".to_owned(),
     }
@@ -95,6 +98,8 @@ struct CourseTable<'a> {
     failures: String,
     first_open: Option<&'a CourseStep>,
     assessed: Vec<&'a str>,
+    /// Each stage that has completed a step, with the step's challenge.
+    completed: Vec<(&'a str, &'a str)>,
 }
 
 impl<'a> CourseTable<'a> {
@@ -115,6 +120,7 @@ impl<'a> CourseTable<'a> {
             failures: String::new(),
             first_open: None,
             assessed: vec![],
+            completed: vec![],
         }
     }
 
@@ -163,12 +169,14 @@ impl<'a> CourseTable<'a> {
             if result.is_met {
                 for (other, _) in failed {
                     let note = format!(
-                        "{other} doesn't meet {}, but {stage} has completed that step.",
-                        step.challenge
+                        "{other} doesn't meet {}, but {stage} {}.",
+                        step.challenge,
+                        result.words.trim_end_matches('.')
                     );
                     self.failures += &wrap("", "  ", &note);
                 }
                 self.print_result(&step.challenge, stage, &result)?;
+                self.completed.push((stage, &step.challenge));
                 return Ok(true);
             }
             failed.push((stage, result));

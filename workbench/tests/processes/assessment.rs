@@ -256,5 +256,5 @@ fn a_failing_experiment_does_not_undo_a_step() {
         );
     });
     assert_says(&output, "small my-stage meets it");
-    assert_says(&output, "a-copy doesn't meet small, but my-stage has completed that step.");
+    assert_says(&output, "a-copy doesn't meet small, but my-stage meets it.");
 }
