@@ -1,10 +1,10 @@
 //! Tracks the current and the next *challenge* of a watched stage or program. A challenge is a named set of test flags.
 
 use runner::console::print_stderr;
-use workbench_make::course::Course;
+use workbench_make::course::{Course, StepStatus};
 use world::error::Error;
 
-use crate::assessment::{Assignment, Requirements};
+use crate::assessment::{Assignment, Requirements, default_seeds};
 use crate::challenge::{Catalogue, Challenge, next_challenge, stages_for, watch_command};
 
 /// What `watch` assesses, which changes when the user moves on to the next challenge.
@@ -86,24 +86,33 @@ impl Curriculum {
         }
     }
 
-    /// Gives a chapter's own `make watch` command the same effect as Enter. With a stage of another name, the command
-    /// may be an experiment, so that stage has to wait for [`Curriculum::record_pass`].
+    /// Gives a chapter's own `make watch` command the same effect as Enter. If the stage has another name, or another
+    /// stage has reached the step, the command may be an experiment. The stage then has to wait for [`Curriculum::record_pass`].
     ///
     /// Fails if the stage's `Cargo.toml` cannot be read or written.
     pub fn catch_up(&mut self) -> Result<(), Error> {
         let Some((stage, challenge)) = self.later_step()? else { return Ok(()) };
-        if Catalogue::open()?.course()?.step(&challenge).is_some_and(|step| step.stage == stage) {
+        let catalogue = Catalogue::open()?;
+        let course = catalogue.course()?;
+        if let Some(step) = course.step(&challenge)
+            && step.stage == stage
+            && course.status(step) == StepStatus::NotStarted
+        {
             self.move_on(&challenge, None)?;
         }
         Ok(())
     }
 
     /// Call this when a round has passed. If the stage has met a later step than its own, moves it on to that step.
+    /// `seeds` is the value of `--seeds`. The round must include the seeds that `make test` will run.
     ///
     /// Fails if the stage's `Cargo.toml` cannot be read or written.
-    pub fn record_pass(&self) -> Result<(), Error> {
+    pub fn record_pass(&self, seeds: Option<u64>) -> Result<(), Error> {
         if let Ok(Some((stage, challenge))) = self.later_step()
-            && self.0.requirements()?.are_whole()
+            && let Ok(requirements) = self.0.requirements()
+            && requirements.are_whole()
+            && requirements.first_seed() == 1
+            && seeds.is_none_or(|seeds| seeds >= default_seeds(&requirements.flags))
             && let Some(note) = Catalogue::open()?.move_on(stage, &challenge, None)?
         {
             print_stderr(&note);

@@ -182,7 +182,7 @@ impl Watch {
                 self.offer_next_challenge(&outcome);
             }
             if outcome.kind == RoundKind::Valid {
-                curriculum.record_pass()?;
+                curriculum.record_pass(self.seeds)?;
             }
             if !outcome.may_be_transient {
                 return Ok(());

@@ -40,6 +40,9 @@ pub fn move_on(
 
     let mut note =
         format!("Edited {}: every command now tests {challenge}.", own.manifest().display());
+    if let Some(earlier) = workspace.lineage(stage).get(1) {
+        note += &format!("\nTo go back, write $({earlier}) in its flags again.");
+    }
     if !had_rule_tests && has_rule_tests(root, &own) {
         note += &format!("\nAdded its rule tests: {}", own.folder.join(RULE_TESTS).display());
     }
