@@ -127,7 +127,12 @@ impl<'a> Course<'a> {
 
     /// Whether a stage is named after a solution that can't meet its challenge.
     pub fn fails_on_purpose(&self, stage: &str) -> bool {
-        self.exercise_of(stage).is_some_and(|solution| solution.fails)
+        let Some(solution) = self.exercise_of(stage) else { return false };
+        // A name such as `my-snowflake-ids` may be the reader's attempt at a correct server.
+        let is_meant = solution.name == stage || !solution.is_wrong;
+        let has_its_challenge =
+            self.workspace.lineage(stage).contains(&self.ours(&solution.challenge));
+        solution.fails && is_meant && has_its_challenge
     }
 
     fn exercise_of(&self, stage: &str) -> Option<&Solution> {

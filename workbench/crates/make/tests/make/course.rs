@@ -195,12 +195,18 @@ fn an_exercise_or_a_challenge_of_its_own_completes_no_step() {
 #[test]
 fn an_exercise_whose_solution_cannot_meet_the_challenge_may_fail() {
     let folder = tutorial();
-    let workspace = folder.workspace();
-    let course = Course::read(&workspace).unwrap();
-    for stage in ["slow-echo", "my-bounded", "lossy-counter"] {
-        assert!(course.fails_on_purpose(stage), "{stage}");
+    for (stage, from, may_fail) in [
+        ("slow-echo", "echo", true),
+        ("my-bounded", "broadcast-3a", true),
+        ("lossy-counter", "lossy-counter", true),
+        ("random-ids", "unique-ids", false),
+        ("my-snowflake-ids", "unique-ids", false),
+        ("bounded", "broadcast-3c", false),
+    ] {
+        folder.does(&format!("make new MODULE={stage} FROM={from}"));
+        let workspace = folder.workspace();
+        assert_eq!(Course::read(&workspace).unwrap().fails_on_purpose(stage), may_fail, "{stage}");
     }
-    assert!(!course.fails_on_purpose("random-ids"));
 }
 
 #[test]
