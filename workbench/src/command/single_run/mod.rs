@@ -293,7 +293,8 @@ impl EndedRun {
     /// Adds the warnings that the verdict may be misleading.
     fn add_caveats(&self, run: &mut FinishedRun, caveats: FindCaveats) {
         run.info.caveats.extend(caveats(&self.store, self.seed));
-        if self.options.scenario.is_none() {
+        // In `watch`, the run is one of a sweep, which warns if none of its runs tests a restart.
+        if self.options.scenario.is_none() && !updates::are_requested() {
             let untried = untried_restarts(run, &self.options);
             run.info.caveats.extend(untried);
         }
