@@ -103,7 +103,6 @@ impl InProcess<'_> {
     /// `make test` can give each node a process, and so its own statics, but a test can't. Fails if that makes a
     /// difference, and warns if it might.
     fn check_statics(&self, flags: &[String]) -> Result<(), Error> {
-        let Some(variable) = self.program.own_static() else { return Ok(()) };
         let name = self.name;
         let flags_in_words: Vec<String> = flags.iter().map(quoted).collect();
         let explain = |problem: String| {
@@ -112,20 +111,34 @@ impl InProcess<'_> {
                  of your server, or use this command, which can separate the nodes:"
             );
             let command = format!(
-                "cargo run --example simulate-{name} -- sweep {}",
+                "cargo run --example simulate-{name} -- sweep --seeds {} {}",
+                default_seeds(flags),
                 flags_in_words.join(" ")
             );
             format!("{}  {command}", wrap("", "", &text))
         };
 
-        if let Some(evidence) = state_leak_evidence(&self.program, &parse(flags)?.run_settings()) {
-            return Err(Error::Asked(explain(format!(
-                "This test cannot judge {name}, which keeps state in a static, such as {variable}. {evidence}"
-            ))));
-        }
-        let warning = explain(format!(
-            "warning: if the replies of {name} depend on a static, such as {variable}, this test's verdict may be wrong."
-        ));
+        let evidence = state_leak_evidence(&self.program, &parse(flags)?.run_settings());
+        let warning = match (self.program.own_static(), evidence) {
+            (None, None) => return Ok(()),
+            (Some(variable), Some(evidence)) => {
+                return Err(Error::Asked(explain(format!(
+                    "This test cannot judge {name}, which keeps state in a static, such as {variable}. {evidence}"
+                ))));
+            }
+            (Some(variable), None) => explain(format!(
+                "warning: if the replies of {name} depend on a static, such as {variable}, this test's verdict may be wrong."
+            )),
+            // The static is in another crate, or the program has no symbols.
+            (None, Some(evidence)) => wrap(
+                "",
+                "",
+                &format!(
+                    "warning: {name} keeps state in a static or a file, which simulated nodes share, so this test's \
+                 verdict may be wrong. {evidence} Run it as real processes too."
+                ),
+            ),
+        };
         // The harness would hide the `eprintln!` of a test that passes.
         let _ = writeln!(io::stderr(), "{warning}");
         Ok(())
