@@ -23,7 +23,7 @@ build: no_variables
 	$(CARGO) build
 
 test:
-	@$(warn_of_stray_word)$(check_variables)
+	@$(warn_of_stray_word)$(warn_of_defined_flags)$(check_variables)
 	@$(run_tests) quick $(call quote,$(tested_stage)) $(make_call) $(if $(filter FLAGS,$(typed_names)),$(FLAGS))
 
 test-changed test-all test-rest: no_variables
@@ -138,3 +138,5 @@ stray_word_message = `$(stray_word)` is neither a goal nor part of a variable. \
 reject_stray_word = $(if $(stray_word),$(error $(stray_word_message)))
 # Releases have accepted any goal that make can build beside `test`, even the name of a folder.
 warn_of_stray_word = $(if $(stray_word),$(warning $(stray_word_message)))
+# The program notes the ignored variables that it can see, but not those of a makefile that includes this one.
+warn_of_defined_flags = $(if $(filter file,$(origin FLAGS)),$(warning `make test` uses FLAGS= only from the command line))

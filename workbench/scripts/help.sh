@@ -77,7 +77,7 @@ make debug MODULE=mine AT=n1@2.392    repeat the latest failure in a debugger,
 make lab PUZZLE=figure-8              open one of the puzzles
 make test MODULE=mine                 check that one stage meets its challenge
                                       (CHALLENGE=, SEED=, SEEDS=, FLAGS=)
-make progress SEEDS=10                sweep fewer seeds (100; 1000 with churn)
+make progress SEEDS=10                check each stage with fewer seeds
 make new MODULE=mine FROM=batches     start from the solution to an exercise
 make diff MODULE=… FROM=…             diff any two stages or solutions
 make compare MODULE=broadcast-3c      compare a stage with the previous one

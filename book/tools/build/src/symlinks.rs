@@ -17,9 +17,10 @@ pub fn check(book: &MDBook) -> Result<(), Error> {
         return Ok(());
     }
     // A reader may have replaced a link with a file of their own, so the plain files are stashed, and not discarded.
+    // The last path keeps git from stashing everything if the list is empty.
     Err(Error::msg(
         "The book needs symbolic links, but git checked them out as plain files. To restore them:\n  \
          git config core.symlinks true\n  \
-         git diff --name-only --diff-filter=T | xargs git stash push -- book/theme",
+         git diff --name-only --diff-filter=T | xargs git stash push -- book/theme/player",
     ))
 }

@@ -148,6 +148,7 @@ impl NewStage<'_> {
             }
             _ => String::new(),
         };
+        let challenge = workspace.lasting_name(challenge);
         let rules = match has_rule_tests(workspace.root(), &workspace.stage_crate(name)) {
             true => ", including the chapter's rules",
             false => "",
