@@ -18,6 +18,8 @@ ENTRY = re.compile(r"(\basync\s+fn\b[^{]*|\bfn\s+init\b[^{]*|\basync\s+(move\s*)
 ENTRY_FUNCTION = re.compile(r"async_|closure|::init\b")
 # `step` doesn't enter these crates.
 LIBRARIES = "^<?(core|std|alloc|tokio|serde|serde_core|serde_json|common)::"
+# The contents of these types would bury the reader's variables, and some of them crash gdb.
+OPAQUE_TYPES = r"^(tokio::(runtime|task|sync::(notify|oneshot|mpsc)|time::(sleep|timeout|interval))|common::(node|kv|disk))::|\{async_"
 
 
 @dataclass

@@ -1,15 +1,23 @@
 """Starts the run of `make debug` in gdb, and stops in the reader's code. See `debug_session.py`."""
 
+import re
 import shlex
 import sys
 from pathlib import Path
 
-import gdb
+import gdb  # type: ignore[import, unused-ignore]
 
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).parent))
 
-from debug_session import LIBRARIES, STOP_FUNCTION, Position, Session, rust_scripts
+from debug_session import (
+    LIBRARIES,
+    OPAQUE_TYPES,
+    STOP_FUNCTION,
+    Position,
+    Session,
+    rust_scripts,
+)
 
 session = Session()
 
@@ -29,8 +37,6 @@ def quietly(command: str) -> None:
 
 def enter_own_code() -> None:
     """Continues from the stop function to the node's next statement."""
-    if not gdb.selected_inferior().pid or not stop.hit_count:
-        return
     entries = [
         gdb.Breakpoint(source=str(file), line=line, internal=True)
         for file, line in session.entries
@@ -38,7 +44,7 @@ def enter_own_code() -> None:
     try:
         while gdb.selected_inferior().pid:
             position = position_of(gdb.selected_frame())
-            move = "stop" if has_signal else session.next_move(position)
+            move = "stop" if is_interrupted else session.next_move(position)
             if move == "stop":
                 print(f"\nStopped at {position.thread}.")
                 gdb.execute("frame")
@@ -52,9 +58,12 @@ def enter_own_code() -> None:
 
 def on_stop(event: gdb.StopEvent) -> None:
     """After Ctrl-C or a stall, selects the innermost frame of the reader's code."""
-    global has_signal
-    has_signal = isinstance(event, gdb.SignalEvent)
-    if not has_signal:
+    global is_interrupted
+    is_signal = isinstance(event, gdb.SignalEvent)
+    is_interrupted = is_signal or any(
+        hit.visible for hit in getattr(event, "breakpoints", [])
+    )
+    if not is_signal:
         return
     for thread in gdb.selected_inferior().threads():
         if "@" in (thread.name or ""):
@@ -65,6 +74,25 @@ def on_stop(event: gdb.StopEvent) -> None:
     if frame is not None:
         frame.select()
         gdb.execute("frame")
+
+
+class Shown:
+    """A pretty printer that shows a text or another value."""
+
+    def __init__(self, replacement: object) -> None:
+        self.replacement = replacement
+
+    def to_string(self) -> object:
+        return self.replacement
+
+
+def pretty_printer(value: gdb.Value) -> "Shown | None":
+    name = value.type.tag or ""
+    if name.startswith("common::mutex::Mutex<"):
+        return Shown(value["__0"]["data"]["value"])
+    if name == "core::time::Duration":
+        return Shown(f"{int(value['secs']) + int(value['nanos']['__0']) / 1e9:g} s")
+    return Shown("...") if re.search(OPAQUE_TYPES, name) else None
 
 
 def prompt(_usual: str) -> str:
@@ -84,13 +112,13 @@ for command in [
     f"skip -rfunction {LIBRARIES}",
     f"file {shlex.quote(session.program)}",
     f"set args {shlex.join(session.arguments)}",
-    "define hookpost-run\npython enter_own_code()\nend",
 ]:
     gdb.execute(command, to_string=True)
 
-has_signal = False
+is_interrupted = False
 stop = gdb.Breakpoint(STOP_FUNCTION, internal=True)
-stop.silent = True
+stop.commands = "silent\npython enter_own_code()"
 gdb.events.stop.connect(on_stop)
+gdb.pretty_printers.append(pretty_printer)
 gdb.prompt_hook = prompt
 gdb.execute("run")

@@ -2,8 +2,15 @@
 
 from pathlib import Path
 
-import lldb
-from debug_session import LIBRARIES, STOP_FUNCTION, Position, Session, rust_scripts
+import lldb  # type: ignore[import, unused-ignore]
+from debug_session import (
+    LIBRARIES,
+    OPAQUE_TYPES,
+    STOP_FUNCTION,
+    Position,
+    Session,
+    rust_scripts,
+)
 
 
 def position_of(thread: lldb.SBThread) -> Position:
@@ -39,6 +46,11 @@ def __lldb_init_module(debugger: lldb.SBDebugger, _globals: object) -> None:
         f'command source --silent-run true "{scripts}/lldb_commands"',
         f"settings set target.process.thread.step-avoid-regexp {LIBRARIES}",
         "settings set interpreter.prompt-on-quit false",
+        f"type summary add --category stage --summary-string ... --regex '{OPAQUE_TYPES}'",
+        f'command script import "{Path(__file__).with_name("lldb_printers.py")}"',
+        "type synthetic add --category stage --python-class lldb_printers.Mutex --regex '^common::mutex::Mutex<'",
+        "type synthetic add --category stage --python-class lldb_printers.BTree --regex '^alloc::[a-z:]+BTree(Map|Set)<'",
+        "type category enable stage",
     ]:
         debugger.HandleCommand(command)
 

@@ -68,6 +68,8 @@ struct Rehearsal {
     /// The node and the time at which to stop.
     node: usize,
     millis: i64,
+    /// Without latency, set-up happens at time 0 too, but a story's lines are about the main phase.
+    skips_set_up: bool,
 }
 
 impl DebugArguments {
@@ -111,7 +113,17 @@ impl DebugArguments {
         if stalls {
             print_stderr("Type `continue`, and the debugger stops again where the node is stuck.");
         }
-        Ok(Rehearsal { seed, has_runtimes, stalls, set_up: steps.set_up, node, millis })
+        let skips_set_up =
+            steps.has_main_phase && moment.is_some_and(|(_, time)| time >= Time::ZERO);
+        Ok(Rehearsal {
+            seed,
+            has_runtimes,
+            stalls,
+            set_up: steps.set_up,
+            node,
+            millis,
+            skips_set_up,
+        })
     }
 
     fn start_debugger(&self, rehearsal: Rehearsal) -> Result<u8, Error> {
@@ -147,14 +159,15 @@ impl DebugArguments {
         let nodes = self.options.for_seed(rehearsal.seed).nodes;
         let stop = Once::new();
         debugger::attach(rehearsal.stalls);
-        debugger::on_step(move |NodeStep { node, clock, .. }| {
+        debugger::on_step(move |NodeStep { node, clock, time }| {
             let millis = clock.cast_signed() - rehearsal.set_up;
             debugger::set_thread_name(&format!(
                 "{}@{:.3}",
                 &nodes[node],
                 Time::from_millis(millis).seconds()
             ));
-            if node == rehearsal.node && millis >= rehearsal.millis {
+            let is_skipped = rehearsal.skips_set_up && time.is_none();
+            if node == rehearsal.node && !is_skipped && millis >= rehearsal.millis {
                 stop.call_once(|| debugger::workbench_stop());
             }
         });
@@ -209,6 +222,7 @@ struct StepTimes {
     set_up: i64,
     /// The last step of any node.
     end: i64,
+    has_main_phase: bool,
 }
 
 impl StepTimes {
@@ -219,6 +233,7 @@ impl StepTimes {
             let mut times = recorded.lock();
             let clock = step.clock.cast_signed();
             times.end = clock;
+            times.has_main_phase = step.time.is_some();
             times.set_up = clock - step.time.map_or(0, Time::millis);
             if step.node == node && times.of_node.last() != Some(&clock) {
                 times.of_node.push(clock);
@@ -269,7 +284,8 @@ mod tests {
 
     #[test]
     fn the_stop_allows_for_a_disk_sync_and_otherwise_waits_for_the_next_step() {
-        let steps = StepTimes { of_node: vec![110, 112, 310], set_up: 10, end: 510 };
+        let steps =
+            StepTimes { of_node: vec![110, 112, 310], set_up: 10, end: 510, has_main_phase: true };
         let stop = |millis| {
             steps.nearest("n1", Time::from_millis(millis)).map_err(|error| error.to_string())
         };

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::error::{MakeError, reject};
+use crate::latest_failure;
 use crate::workspace::{Workspace, remove_lines};
 
 /// Removed stages are kept here until `make clean`, so that a mistake can be undone.
@@ -26,6 +27,7 @@ pub fn remove(workspace: &Workspace, name: &str) -> Result<String, MakeError> {
         }
     }
     let kept = move_to_backup(workspace.root(), name)?;
+    latest_failure::forget(name);
     remove_lines(workspace.root(), name, workspace.shadowed(name).is_some())?;
     Ok(match kept {
         Some(kept) => format!("Removed {name}. A copy stays in {kept} until `make clean`.\n"),

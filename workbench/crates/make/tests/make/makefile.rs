@@ -382,3 +382,23 @@ fn stages_are_rebuilt_after_another_clone_has_used_the_target_folder() {
     assert_eq!(touched_after("make report"), "");
     assert_eq!(touched_after("echo /other >target/make/last-clone"), "echo/src/lib.rs\n");
 }
+
+#[test]
+fn make_debug_repeats_the_latest_failure_unless_another_run_is_chosen() {
+    const PROGRAM: &str = "target/debugger/simulate-echo";
+    let folder = Folder::with_makefile();
+    folder.program(PROGRAM, RECORDER);
+    let debug = |more: &str| folder.shell(&format!("make debug MODULE=echo DEBUGGER=none {more}"));
+    assert_contains(&debug("").fails(), "no failing simulation of echo");
+
+    folder.write("target/failures/echo", "make simulate MODULE=echo FLAGS='--rate 3' SEED=9");
+    debug("AT=n0@1.5").succeeds();
+    let called = folder.called(PROGRAM).unwrap();
+    assert!(
+        called.contains(" --at=n0@1.5 -w echo ") && called.ends_with(" --seed 9 --rate 3"),
+        "{called}"
+    );
+    debug("SEED=2").succeeds();
+    assert!(folder.called(PROGRAM).unwrap().ends_with(" --seed 2"));
+    assert_contains(&debug("FAULTS=kill").fails(), "choose a run with SEED=");
+}
