@@ -18,6 +18,7 @@ mod node_state;
 mod outages;
 mod page;
 mod pictures;
+mod prints;
 mod properties;
 mod quotes;
 mod rejections;

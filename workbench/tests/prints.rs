@@ -1,0 +1,48 @@
+//! A test shows what its nodes have printed, even while the harness captures output.
+
+use std::fs;
+
+use common::{Handler, Node, Result};
+use runner::system::skip_without_interception;
+use serde_json::{Value, json};
+use workbench::Stage;
+
+/// Prints each echo, and gets the reply to "wrong" wrong.
+struct Printing;
+
+impl Handler for Printing {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(_: Node) -> Self {
+        Printing
+    }
+
+    async fn handle(&self, request: Value) -> Result<Value> {
+        let echo = request["echo"].as_str().unwrap_or_default();
+        eprintln!("got {echo}");
+        Ok(json!({"type": "echo_ok", "echo": echo.replace("wrong", "")}))
+    }
+}
+
+#[test]
+fn a_run_shows_the_lines_nearest_its_violation_and_names_a_file_with_all() {
+    if skip_without_interception() {
+        return;
+    }
+    let mut scenario = "workload = 'echo'\nnode-count = 2\nsteps = [\n".to_owned();
+    for second in 1..=90 {
+        let value = if second == 40 { "wrong" } else { "right" };
+        scenario += &format!("{{ at = {second}, node = 'n1', op = 'echo', value = '{value}' }},\n");
+    }
+    let run =
+        Stage::with_flags("mine", "-w echo").scenario::<Printing>(&(scenario + "]")).to_string();
+
+    assert!(
+        run.contains("    39.000 s  n1 logs: got right\n    40.000 s  n1 logs: got wrong\n"),
+        "{run}"
+    );
+    assert!(!run.contains("90.000 s"), "{run}");
+    let file = run.lines().find_map(|line| line.strip_prefix("Logs: 20 of the 90 lines in "));
+    assert_eq!(fs::read_to_string(file.expect(&run)).unwrap().lines().count(), 90);
+}
