@@ -56,3 +56,11 @@ pub fn add(node: usize, age: Duration, text: &[u8]) {
         }
     });
 }
+
+/// Discards what nodes print during `work`, which runs another cluster than the test's own.
+pub fn discarding<T>(work: impl FnOnce() -> T) -> T {
+    let logs = OF_THIS_THREAD.take();
+    let done = work();
+    OF_THIS_THREAD.set(logs);
+    done
+}
