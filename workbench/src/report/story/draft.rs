@@ -58,6 +58,8 @@ struct Source<'a> {
     /// Whether a read was missing a value. If so, the cause is an undelivered message, which may be much older than the
     /// read. So the messages just before the read aren't highlighted.
     is_about_value: bool,
+    /// Whether the symptoms are writes, whose effect only the final reads show.
+    is_revealed_later: bool,
     /// The events that can have led to the symptoms. `None` if any event may matter.
     past: Option<CausalPast>,
     /// The keys of the transactions that are part of the violation.
@@ -203,11 +205,14 @@ impl<'a> Source<'a> {
         let mut failing = vec![];
         let mut symptoms = vec![];
         let mut is_about_value = false;
+        let mut is_revealed_later = false;
         let mut period = None;
         if let Some(violation) = &violation {
             let operations = violation.operations(info, history);
             failing = operations.iter().map(|(_, invoked, _)| invoked.index).collect();
             symptoms = violation.symptoms(info, history);
+            // Everything up to the reads that reveal a divergence may explain it.
+            is_revealed_later = !violation.evidence(info, history).final_reads.is_empty();
             is_about_value = matches!(violation.focus.messages, FocusMessages::Value(_));
             period = finding
                 .and_then(|finding| ShownPeriod::of(finding, violation.start, &symptoms, history));
@@ -237,6 +242,7 @@ impl<'a> Source<'a> {
             failing,
             symptoms,
             is_about_value,
+            is_revealed_later,
             past,
             txn_keys,
             interruptions: Interruptions::of(violation.as_ref(), info, history),
@@ -248,7 +254,7 @@ impl<'a> Source<'a> {
 
     /// The index of the first part after the violation. `None` if only a few follow, or if any event may matter.
     fn start_of_aftermath(&self, parts: &[Part<Line>]) -> Option<usize> {
-        self.past.as_ref()?;
+        self.past.as_ref().filter(|_| !self.is_revealed_later)?;
         let end = self.symptoms.iter().map(|symptom| symptom.at).max()?;
         let start = 1 + parts.iter().rposition(|part| match part {
             Part::Line(line) => line.time <= end || line.importance == Importance::Essential,
