@@ -32,6 +32,11 @@ impl HandlingOrder {
         messages.sort_compact_by_key(|message| (message.sent, message.id));
 
         let add = window.workload().values();
+        let is_add = |request: &Message| {
+            request.src.is_client() && add.is_some_and(|add| add.value_in(&request.body).is_some())
+        };
+        let handler_sends = always_sends_before_reply(&messages, is_add);
+
         let mut predecessors = IndexMap::default();
         for instant in messages.chunk_by(|one, next| one.sent == next.sent) {
             // A node handles its requests in order, so each waits at least as long as the previous one.
@@ -42,8 +47,8 @@ impl HandlingOrder {
                 }
                 let value = add.and_then(|add| add.value_in(&request.body));
                 let predecessor = latest.entry(request.dest).or_insert(None);
-                *predecessor =
-                    last_earlier(request, value, &instant[index + 1..]).max(*predecessor);
+                *predecessor = last_earlier(request, value, handler_sends, &instant[index + 1..])
+                    .max(*predecessor);
                 if let Some(id) = predecessor.filter(|id| *id > request.id) {
                     predecessors.insert(request.id, id);
                 }
@@ -58,32 +63,48 @@ impl HandlingOrder {
     }
 }
 
+/// Whether the nodes send something before each reply to such a request, which suggests that its handler does so.
+fn always_sends_before_reply(messages: &[&Message], is_such: impl Fn(&Message) -> bool) -> bool {
+    let mut requests = messages.iter().enumerate().filter(|(_, message)| is_such(message));
+    requests.all(|(index, request)| {
+        let sent = sent_before_effect(request, None, &messages[index + 1..]);
+        sent.is_none_or(|(sent, _)| sent.iter().any(|message| message.is_between_servers()))
+    })
+}
+
 /// The last of the `later` messages that the node sent to a server before it handled `request`, which may add a `value`.
-fn last_earlier(request: &Message, value: Option<usize>, later: &[&Message]) -> Option<u64> {
-    let sent = sent_before_effect(request, value, later)?;
+fn last_earlier(
+    request: &Message,
+    value: Option<usize>,
+    handler_sends: bool,
+    later: &[&Message],
+) -> Option<u64> {
+    let (sent, effect) = sent_before_effect(request, value, later)?;
+    // A handler that sends its values before it adds the new one must not be mistaken for a timer.
+    let may_be_stale = handler_sends && answers(effect, request);
     let is_other_work = |message: &&Message| {
         // A handler waits for the reply to its RPC, and none of these RPCs has one yet.
         let is_rpc = field(message, "msg_id").is_some();
         let is_other_reply = field(message, "in_reply_to").is_some();
         let has_other_values = value.is_some() && !values_in(&message.body).is_empty();
-        is_rpc || is_other_reply || has_other_values
+        is_rpc || is_other_reply || (has_other_values && !may_be_stale)
     };
     let last = sent.iter().rposition(is_other_work)?;
     Some(sent[..=last].iter().rfind(|message| message.is_between_servers())?.id)
 }
 
-/// What the node sent before the request's first effect. `None` if the handler may have waited for something first.
+/// What the node sent before the request's first effect, and that effect. `None` if the handler may have waited for something first.
 fn sent_before_effect<'a>(
     request: &Message,
     value: Option<usize>,
     later: &[&'a Message],
-) -> Option<Vec<&'a Message>> {
+) -> Option<(Vec<&'a Message>, &'a Message)> {
     let mut sent: Vec<&Message> = vec![];
     for &message in later.iter().take(MAX_SEARCHED) {
         if message.src == request.dest {
             let has_value = value.is_some_and(|value| values_in(&message.body).contains(&value));
             if has_value || answers(message, request) {
-                return Some(sent);
+                return Some((sent, message));
             }
             sent.push(message);
         } else if message.dest == request.dest && sent.iter().any(|own| own.dest == message.src) {

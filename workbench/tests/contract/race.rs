@@ -20,19 +20,19 @@ const SCENARIO: &str = "workload = 'broadcast'\nnode-count = 3\nsteps = [
     { at = 0.1, node = 'n0', op = 'broadcast', value = 1 },
 ]";
 
-/// n0's timer sends its values to n1, and its handler sends them to n2.
-struct Server {
+/// n0's timer sends its values to n1, and its handler sends them to n2: after it has added a value, unless `IS_STALE`.
+struct Server<const IS_STALE: bool = false> {
     node: Node,
     values: Mutex<Vec<Value>>,
 }
 
-impl Server {
+impl<const IS_STALE: bool> Server<IS_STALE> {
     fn send_values(&self, peer: &str) {
         self.node.send(peer, &json!({"type": "batch", "values": *self.values.lock()}));
     }
 }
 
-impl Handler for Server {
+impl<const IS_STALE: bool> Handler for Server<IS_STALE> {
     type Request = Value;
     type Response = Value;
 
@@ -52,7 +52,10 @@ impl Handler for Server {
     async fn handle(&self, request: Value) -> Result<Value> {
         let kind = request["type"].as_str().unwrap_or_default();
         let mut reply = json!({"type": format!("{kind}_ok")});
-        if kind == "broadcast" {
+        if kind == "broadcast" && IS_STALE {
+            self.send_values("n2");
+            self.values.lock().push(request["message"].clone());
+        } else if kind == "broadcast" {
             self.values.lock().push(request["message"].clone());
             self.send_values("n2");
         } else if kind == "read" {
@@ -70,6 +73,7 @@ pub fn trial() -> Trial {
         check_diagram(&diagram(&window, &[]));
         check_replay(&serde_json::from_str(&trace(&window))?);
         check_queued_request();
+        check_stale_handler();
         Ok(())
     })
 }
@@ -83,6 +87,15 @@ fn check_story(story: &str) {
         r#"n0 -> n2 {"type":"batch","values":[0,1]}"#,
     ];
     assert_eq!(events, expected, "{story}");
+}
+
+/// A handler's message follows its request, even if the request's value is missing from it.
+fn check_stale_handler() {
+    let scenario = SCENARIO.replace("at = 0.1", "at = 0.2");
+    let run = Stage::with_flags("race", "-w broadcast").scenario::<Server<true>>(&scenario);
+    let story = story(&run.whole_window(), &run.recording.history);
+    let (_, after) = story.split_once("broadcast 1 at n0: ok").expect(&story);
+    assert!(after.contains(r#"n0 -> n2 {"type":"batch","values":[0]}"#), "{story}");
 }
 
 /// A request that waits in a queue appears after everything that its node sent meanwhile.
