@@ -49,7 +49,7 @@ impl MissedCheckpoint {
     }
 
     /// The checkpoint's description without its likely causes.
-    pub fn requirement(&self) -> &str {
+    fn requirement(&self) -> &str {
         self.checkpoint.description.split(LIKELY_CAUSES).next().unwrap_or_default().trim_end()
     }
 

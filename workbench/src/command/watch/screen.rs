@@ -73,7 +73,20 @@ impl Screen {
         if part == FailurePart::Evidence {
             self.clear()?;
         }
+        if part == FailurePart::Footer && self.hides_events(failed, hints) {
+            print("The cause may be in the earlier events: scroll up.\n")?;
+        }
         print(&self.layout().failure(failed, part, hints))
+    }
+
+    /// Whether several lines of the run's story will have scrolled away at the end of the round.
+    fn hides_events(&self, failed: &FailedRound, hints: Option<&str>) -> bool {
+        const FEW_LINES: usize = 4;
+        let (Some((_, rows)), Some(run)) = (self.size(), &failed.run) else { return false };
+        let parts = [FailurePart::Evidence, FailurePart::Clues, FailurePart::Footer];
+        let text = parts.map(|part| self.layout().failure(failed, part, hints)).concat();
+        let lines = text.lines().count().saturating_sub(failed.notes.lines().count());
+        !run.diagnosis.story.is_empty() && lines > rows + FEW_LINES
     }
 
     /// Prints the end of a round that has passed, or whose nodes cannot run.

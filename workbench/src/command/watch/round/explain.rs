@@ -67,6 +67,12 @@ impl<O: Observer> Round<'_, O> {
                 continue;
             }
 
+            if failing.seed != first {
+                failed.advice += &format!(
+                    "Seed {} fails in a worse way. Scroll up for seed {first}.\n",
+                    failing.seed
+                );
+            }
             failed.headline = self.count(&swept, first);
             return self.conclude(explained).await;
         }
@@ -99,7 +105,7 @@ impl<O: Observer> Round<'_, O> {
             }
         };
         if let skipped @ 1.. = self.seeds.saturating_sub(swept.count()) {
-            text += &format!(" Skipped {skipped}.");
+            text += &format!(" Skipped {}.", counted(skipped, "seed"));
         }
         text
     }

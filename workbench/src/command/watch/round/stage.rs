@@ -91,11 +91,10 @@ impl<O: Observer> Round<'_, O> {
         if missed.outcome.failure.as_deref() == Some(Finding::CONFLICTING_CLAIMS.name()) {
             failed.broken_rule = assessor.find_broken_rule().await?;
         }
-        let description = match (&failed.run, &failed.broken_rule) {
-            (Some(run), None) => missed.description(&run.diagnosis),
-            _ => missed.requirement(),
-        };
-        failed.checkpoint = Some(description.to_owned());
+        // The description would distract from a broken rule, and push the events off the screen.
+        if let (Some(run), None) = (&failed.run, &failed.broken_rule) {
+            failed.checkpoint = Some(missed.description(&run.diagnosis).to_owned());
+        }
         self.observer.explained(failed, FailurePart::Clues);
         self.conclude(explained).await
     }
