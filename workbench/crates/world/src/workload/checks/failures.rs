@@ -110,6 +110,10 @@ fn is_during_start_up(failed: &FailedOperation, history: &History) -> bool {
     if failed.invoked.time > MAELSTROMS_FIRST_REQUEST || failed.is_unreachable {
         return false;
     }
+    // A crash has a cause of its own, which its error quotes.
+    if failed.failure.code() == Some(ErrorCode::Crash) {
+        return false;
+    }
     let is_temporary = failed.failure.code() == Some(ErrorCode::TemporarilyUnavailable);
     let mut has_succeeded = false;
     let mut last_invoked = failed.invoked.time;
