@@ -18,6 +18,7 @@ use runner::cluster::tasks::Program;
 use runner::system::{LoggedProblem, logged_problems};
 use runner::virtual_time::{SimulatedRun, simulate};
 use tokio::time::Instant;
+use world::checker::targets::HOT_KEY;
 use world::checker::{Finding, Target, Verdict};
 use world::compact::CollectCompact;
 use world::error::Error;
@@ -159,7 +160,7 @@ fn findings_for_sweep(options: &Options, results: &Results) -> Vec<&'static str>
     if options.scenario.is_some() && findings.contains(&Finding::VACUOUS.name()) {
         findings.push(VACUOUS_SCENARIO);
     }
-    let has_key_share = results.targets.iter().any(|target| target.name == "hot-key-share");
+    let has_key_share = results.targets.iter().any(|target| target.name == HOT_KEY);
     let is_untested = is_valid && findings.contains(&Finding::UNTESTED.name());
     if is_untested && options.added().max_key_share.is_some() && !has_key_share {
         findings.push(UNMEASURED_KEY_SHARE);

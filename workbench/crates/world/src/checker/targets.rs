@@ -53,7 +53,8 @@ pub const BYTES: &str = "server-bytes-per-op";
 
 /// The name of the target that limits one key's share of all bytes written to the key-value services. The key with
 /// the largest share is called the *hottest key*.
-pub(crate) const HOT_KEY: &str = "hot-key-share";
+#[doc(hidden)]
+pub const HOT_KEY: &str = "hot-key-share";
 
 /// The hottest key's share is checked only if at least this many operations succeeded before the final phase. In a
 /// smaller run, all operations might use the same key by chance.
