@@ -50,7 +50,7 @@ test_stage() {
     folder=$(make_program --folder "$1")
     # Building the simulation first shows a compiler error only once.
     make_program --build-simulation "$package" || { fail $? "$folder does not compile" && return; }
-    # The simulation doesn't include src/main.rs. This reuses the libraries that `make run` has built.
+    # The simulation doesn't include src/main.rs. This reuses most libraries that `make run` has built.
     cargo build --package "$package" --package shared-features --bins $unoptimised ||
         { fail $? "$folder does not compile" && return; }
     if has_own_tests "$folder"; then
