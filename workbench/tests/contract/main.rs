@@ -5,10 +5,12 @@
 //! correct counterparts (`subjects.rs`) with every command, host and variation (`matrix.rs`), as a
 //! user would, and then runs each command that the output suggests.
 //!
+//! These commands run the small sample (`sample.rs`), the pairwise sample, and every combination of one subject:
+//!
 //! ```sh
-//! cargo test -p contract-tests                                 # the small sample (`sample.rs`)
-//! cargo test -p contract-tests -- --include-ignored pairwise:: # the pairwise sample
-//! cargo test -p contract-tests -- --include-ignored keys::     # every combination of one subject
+//! cargo test -p contract-tests
+//! cargo test -p contract-tests -- --include-ignored pairwise::
+//! cargo test -p contract-tests -- --include-ignored keys::
 //! ```
 //!
 //! A failing case lists its violations, and keeps its folder, in which `output/` has each command and what it printed.
