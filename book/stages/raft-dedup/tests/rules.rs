@@ -6,6 +6,10 @@ use std::process::ExitCode;
 
 use stage_raft_dedup::Server;
 
+/// Lets a test stop a server whose memory grows without end.
+#[global_allocator]
+static ALLOCATOR: book_rules::CountingAllocator = book_rules::CountingAllocator;
+
 #[test]
 fn no_rule_is_broken() -> ExitCode {
     book_rules::check::<Server>(env!("CARGO_PKG_NAME"))

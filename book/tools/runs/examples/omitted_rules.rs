@@ -13,6 +13,9 @@ use workbench::options::Options;
 use workbench::output::tally::Tally;
 use workbench::sweep::judge_seed;
 
+#[global_allocator]
+static ALLOCATOR: workbench::CountingAllocator = workbench::CountingAllocator;
+
 /// The seeds that `make watch` sweeps for these challenges.
 const WATCHED: RangeInclusive<u64> = 1..=1_000;
 

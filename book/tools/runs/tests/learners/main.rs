@@ -43,6 +43,9 @@ use workbench::shrink::{FailureKind, shrink};
 use workbench::simulation::judge_run;
 use workbench::sweep::judge_seed;
 
+#[global_allocator]
+static ALLOCATOR: workbench::CountingAllocator = workbench::CountingAllocator;
+
 /// The seeds that `make watch` sweeps.
 const WATCHED: RangeInclusive<u64> = 1..=100;
 
