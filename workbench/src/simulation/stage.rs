@@ -8,7 +8,7 @@ use std::{env, fmt, fs};
 
 use common::{Handler, Mutex};
 use runner::cluster::tasks::Program;
-use runner::system::{PanicTrace, test_log_file, with_own_prints};
+use runner::system::{PanicTrace, test_log_file, without_test_capture};
 use workbench_make::Workspace;
 use workbench_make::workspace::FlagsFor;
 use world::checker::Verdict;
@@ -116,7 +116,7 @@ fn workspace_root() -> PathBuf {
 fn simulated<H: Handler>(options: &Options, seed: u64, command: String) -> Simulated {
     let trace = PanicTrace::default();
     let program = Program::of::<H>().tracing_panics(&trace);
-    let judged = with_own_prints(|| judge_run(program.clone(), options, seed));
+    let judged = without_test_capture(|| judge_run(program.clone(), options, seed));
     eprint!("{}", trace.frames());
     let judged = judged.unwrap_or_else(|error| panic!("{error}\n\nThat was `{command}`"));
     warn_once(&program, &judged);

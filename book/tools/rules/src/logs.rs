@@ -32,7 +32,7 @@ impl Logs {
 
     /// A paragraph with the last lines, which is empty if there are none. Writes the others to a file.
     pub fn excerpt(&self) -> String {
-        let lines = self.0.lines();
+        let lines = self.0.take_lines();
         if lines.is_empty() {
             return String::new();
         }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use runner::system::{PanicTrace, with_own_prints};
+use runner::system::{PanicTrace, without_test_capture};
 use runner::virtual_time::watched;
 
 use crate::cluster::{Cluster, NODES};
@@ -69,7 +69,7 @@ impl Rule {
         };
 
         let explain = |why: String| format!("{story}{}{}\n{why}", logs.excerpt(), trace.frames());
-        match with_own_prints(|| watched(NODES.len(), test)) {
+        match without_test_capture(|| watched(NODES.len(), test)) {
             Ok(Outcome::Broken(why)) => Outcome::Broken(explain(why)),
             Ok(Outcome::OtherBug(why)) => Outcome::OtherBug(explain(why)),
             Ok(outcome) => outcome,

@@ -30,7 +30,7 @@ pub(crate) fn note_print(node: usize, bytes: &[u8]) {
 
 /// Calls `simulate` so that the nodes' prints reach the simulation, and not the test harness, which knows no nodes.
 #[doc(hidden)]
-pub fn with_own_prints<T: Send>(simulate: impl FnOnce() -> T + Send) -> T {
+pub fn without_test_capture<T: Send>(simulate: impl FnOnce() -> T + Send) -> T {
     if is_intercepted() { intercept::threads::without_capture(simulate) } else { simulate() }
 }
 
@@ -76,11 +76,12 @@ impl RecentPrints {
         }
     }
 
-    /// Lines such as `2.392 s  n1 logs: retrying`, oldest first.
-    pub fn lines(&self) -> Vec<String> {
+    /// Removes and returns the lines, such as `2.392 s  n1 logs: retrying`, oldest first.
+    pub fn take_lines(&self) -> Vec<String> {
         let mut ring = self.0.lock();
-        let incomplete = usize::from(ring.has_overflowed);
-        let plain = without_colours(ring.bytes.make_contiguous());
+        let incomplete = usize::from(std::mem::take(&mut ring.has_overflowed));
+        let bytes: Vec<u8> = ring.bytes.drain(..).collect();
+        let plain = without_colours(&bytes);
         let text = String::from_utf8_lossy(&plain);
         text.lines().skip(incomplete).map(|line| escape_control(line).to_string()).collect()
     }
@@ -113,7 +114,7 @@ mod tests {
             prints.add(Some(Time::from_millis(2392)), "n1", part.as_bytes());
         }
         assert_eq!(
-            prints.lines(),
+            prints.take_lines(),
             ["      set-up  n0 logs: second", "     2.392 s  n1 logs: third"]
         );
     }

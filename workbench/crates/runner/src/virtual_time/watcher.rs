@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process_group};
+use rustix::stdio::stderr;
 use world::error::Error;
 use world::names::NodeNames;
 
@@ -15,6 +16,7 @@ use crate::cluster::runaway::Runaway;
 use crate::cluster::usage::resident_memory;
 use crate::cluster::watchdog::Watchdog;
 use crate::console::is_printing;
+use crate::debugger;
 use crate::system::RecentPrints;
 
 /// How many bytes a node's own process may use before it counts towards the limit on memory.
@@ -48,11 +50,18 @@ impl<'a> Watcher<'a> {
         }
     }
 
-    /// A function that keeps what the nodes print, because a stalled run leaves no logs.
+    /// A function that keeps what the nodes print, because a stalled run leaves no logs. In a debugger, it prints them.
     pub fn print_listener(&self) -> impl Fn(usize, &[u8]) + use<> {
         let (prints, vitals) = (self.prints.clone(), self.watchdog.vitals.clone());
         let nodes = self.nodes.clone();
-        move |node, text| prints.add(vitals.now(), &nodes[node], text)
+        move |node, text| {
+            prints.add(vitals.now(), &nodes[node], text);
+            if debugger::is_attached() && text.ends_with(b"\n") {
+                // The node may be inside `eprintln!`, which has borrowed the standard library's stderr.
+                let lines = prints.take_lines().join("\n") + "\n";
+                let _ = intercept::suspended(|| rustix::io::write(stderr(), lines.as_bytes()));
+            }
+        }
     }
 
     /// Call this once per [`HEARTBEAT`]. Returns an error if the simulation on `thread` can't finish.
@@ -63,7 +72,7 @@ impl<'a> Watcher<'a> {
             Some(&halt) => diagnosis::of_halt(halt, self.current_node(), vitals),
             None => self.check_processes().or_else(|| self.check_progress(thread))?,
         };
-        let runaway = Runaway { logs: self.prints.lines(), ..runaway };
+        let runaway = Runaway { logs: self.prints.take_lines(), ..runaway };
         Some(runaway.into_error(vitals.when(), &self.watchdog.last_delivered(self.nodes)))
     }
 
