@@ -49,7 +49,13 @@ impl<'a> RunLogs<'a> {
     pub fn excerpt(&self, explanation: &Explanation, max: usize, file: &Path) -> String {
         let FinishedRun { info, history, results, .. } = self.run;
         let violation = FirstViolation::of(info, history, results.as_ref(), explanation);
-        let [start, end] = violation.map_or([Time::MAX; 2], |found| found.span(info, history));
+        let [start, end] = violation.map_or([Time::MAX; 2], |found| {
+            // A lost value's violation lasts until the reads that are missing it.
+            let [start, end] = found.span(info, history);
+            let evidence = found.evidence(info, history);
+            let reads = evidence.symptoms.iter().chain(&evidence.final_reads);
+            [start, reads.map(|read| read.at).fold(end, Time::max)]
+        });
 
         // The best lines lead up to the violation's end. Many libraries log every message, which a story shows anyway.
         let mut indices: Vec<usize> = (0..self.entries.len()).rev().collect();

@@ -1,6 +1,7 @@
 //! What the nodes of a test print and log. Only a failing run's lines are shown.
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,14 +37,21 @@ impl Logs {
         if lines.is_empty() {
             return String::new();
         }
-        let mut text = "Logs, by each node's own clock\n".to_owned();
-        let omitted = lines.len().saturating_sub(SHOWN_LINES);
-        if omitted > 0 {
+        // A test may repeat a step many times, so only the last of a node's identical lines is shown.
+        let mut seen = BTreeSet::new();
+        let distinct = lines
+            .iter()
+            .rev()
+            .filter(|line| seen.insert(line.split_once(" s  ").map(|(_, text)| text)));
+        let shown: Vec<&String> = distinct.take(SHOWN_LINES).collect();
+
+        let mut text = "Logs of this test, by each node's own clock\n".to_owned();
+        text.extend(shown.iter().rev().map(|line| truncate(line, SHOWN_CHARS) + "\n"));
+        if shown.len() < lines.len() {
             let file = test_log_file();
             let _ = fs::write(&file, lines.join("\n") + "\n");
-            text += &format!("  … {omitted} more in {}\n", file.display());
+            text += &format!("  … and {} more in {}\n", lines.len() - shown.len(), file.display());
         }
-        text.extend(lines[omitted..].iter().map(|line| truncate(line, SHOWN_CHARS) + "\n"));
         text
     }
 }
