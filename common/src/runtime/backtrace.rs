@@ -34,10 +34,12 @@ pub fn own_frames(backtrace: &Backtrace) -> String {
     let mut own: Vec<&str> = locations.filter(|location| is_own(location)).collect();
     own.dedup();
 
-    let mut frames = String::new();
-    for (index, location) in own.iter().enumerate() {
-        let start = if index == 0 { "Backtrace of the first panic\n  in" } else { "  called from" };
-        frames += &format!("{start} {}\n", location.trim_start_matches("./"));
+    if own.is_empty() {
+        return String::new();
+    }
+    let mut frames = "Backtrace of the first panic (optimisation can hide some calls)\n".to_owned();
+    for location in own {
+        frames += &format!("  from {}\n", location.trim_start_matches("./"));
     }
     frames
 }

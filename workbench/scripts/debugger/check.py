@@ -136,7 +136,7 @@ def check_mistakes() -> None:
 
     insert_before("/// Sends", "fn third(node: &Node) -> &str { &node.peers()[2] } ")
     insert_before("sleep(node", "third(&node); ")
-    expect(run(f"RUST_BACKTRACE=1 {SIMULATE}"), f"called from {SERVER}:71")
+    expect(run(f"RUST_BACKTRACE=1 {SIMULATE}"), f"from {SERVER}:71")
 
     insert_before("third(&node)", "while std::hint::black_box(true) {} ")
     stall = run(SIMULATE)
