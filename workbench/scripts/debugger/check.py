@@ -144,6 +144,10 @@ def check_mistakes() -> None:
     command = re.findall(r"To debug it: (.*)", stall)[0]
     expect(run(command, "continue"), "while std::hint::black_box(true)")
 
+    insert_before("/// Sends", "fn deep() -> u8 { std::hint::black_box(deep()) / 2 } ")
+    insert_before("while std::hint", "deep(); ")
+    expect(run(command, "continue"), "SIGSEGV", "my_bug::deep")
+
 
 def main() -> None:
     subprocess.run(blocks("sh")[0].splitlines()[0].split(), check=True)

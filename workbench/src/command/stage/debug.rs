@@ -1,24 +1,23 @@
 //! The hidden `debug` command of a stage's simulation, which is behind `make debug`.
 //!
-//! The command runs twice. First, it *rehearses*: it simulates the run without a debugger, to check the moment that the
-//! user has asked for, and to learn what trial runs would reveal. It then starts a debugger, whose script in
-//! `scripts/debugger` starts this command again, with `--rehearsed`. That process simulates nothing but the one run, so
-//! no other run can hit a breakpoint.
+//! The command starts itself twice. With `--rehearse`, it simulates the run without a debugger, to check the moment that
+//! the user has asked for, and to learn what trial runs would reveal. Then a debugger's script in `scripts/debugger`
+//! starts it with `--rehearsed`. That process simulates nothing but the one run, so no other run can hit a breakpoint.
 
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::sync::{Arc, Once};
 use std::{env, fs};
 
 use clap::Args;
 use common::Mutex;
 use runner::cluster::tasks::{Inspection, Program};
-use runner::console::print_stderr;
+use runner::console::{print, print_stderr};
 use runner::debugger::{self, NodeStep};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use world::error::Error;
+use world::error::{Error, WRONG_ARGUMENTS};
 use world::names::NodeNames;
 use world::text::{escape_control, listed};
 use world::time::Time;
@@ -51,6 +50,10 @@ pub(super) struct DebugArguments {
     #[arg(long, hide = true)]
     at: Option<String>,
 
+    /// Rehearse the run with this seed, and print the result
+    #[arg(long, hide = true)]
+    rehearse: Option<u64>,
+
     #[arg(long, hide = true, value_parser = |json: &str| serde_json::from_str::<Rehearsal>(json))]
     rehearsed: Option<Rehearsal>,
 
@@ -58,7 +61,7 @@ pub(super) struct DebugArguments {
     options: Options,
 }
 
-#[derive(Clone, Copy, Serialize, Deserialize)]
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
 struct Rehearsal {
     seed: u64,
     has_runtimes: bool,
@@ -77,18 +80,52 @@ impl DebugArguments {
         self.options.check()?;
         // Recording the nodes' state would call `Handler::show`, and hit the breakpoints in whatever that calls.
         let program = &program.inspected(Inspection::Off);
-        match self.rehearsed {
-            Some(rehearsal) => self.simulate_in_debugger(program, rehearsal),
-            None => self.start_debugger(self.rehearse(program)?),
+        if let Some(rehearsal) = self.rehearsed {
+            return self.simulate_in_debugger(program, rehearsal);
         }
+        if let Some(seed) = self.rehearse {
+            return print(&format!("\n{}", json!(self.rehearse(program, seed)?))).map(|()| 0);
+        }
+
+        let seed = self.options.seed_or_random();
+        print_stderr(&format!("Debugging the run of: {}", self.options.reproduce(seed)));
+        let moment = self.moment(seed)?;
+        let this_program =
+            env::current_exe().map_err(Error::path("find", Path::new("the simulation")))?;
+        let mut command = Command::new(&this_program);
+        command.args(arguments_with(format!("--rehearse={seed}"))).stderr(Stdio::inherit());
+        let output = command.output().map_err(Error::path("run", &this_program))?;
+        if output.status.code() == Some(WRONG_ARGUMENTS.into()) {
+            return Ok(WRONG_ARGUMENTS);
+        }
+
+        let result = output.stdout.rsplit(|byte| *byte == b'\n').next().unwrap_or_default();
+        let rehearsal = serde_json::from_slice(result).unwrap_or_else(|_| {
+            print_stderr(
+                "A node ends the process, as a stack overflow does. Type `continue` to get there.",
+            );
+            let (node, time) = moment.unwrap_or((0, Time::ZERO));
+            Rehearsal {
+                seed,
+                node,
+                millis: time.millis(),
+                skips_set_up: moment.is_some(),
+                ..Rehearsal::default()
+            }
+        });
+        self.start_debugger(&this_program, rehearsal)
     }
 
-    fn rehearse(&self, program: &Program) -> Result<Rehearsal, Error> {
-        let seed = self.options.seed_or_random();
-        let nodes = self.options.for_seed(seed).nodes;
-        print_stderr(&format!("Debugging the run of: {}", self.options.reproduce(seed)));
-        let moment = self.at.as_ref().map(|text| parse_moment(text, &nodes)).transpose()?;
+    fn moment(&self, seed: u64) -> Result<Option<(usize, Time)>, Error> {
+        self.at
+            .as_ref()
+            .map(|text| parse_moment(text, &self.options.for_seed(seed).nodes))
+            .transpose()
+    }
 
+    fn rehearse(&self, program: &Program, seed: u64) -> Result<Rehearsal, Error> {
+        let nodes = self.options.for_seed(seed).nodes;
+        let moment = self.moment(seed)?;
         let status = StatusLine::plain("simulating the run without the debugger");
         let hosting = check_server(program, &self.options, seed)?;
         if hosting.program.has_processes() {
@@ -105,11 +142,13 @@ impl DebugArguments {
         print_stderr(&describe_end(&run));
 
         let steps = steps.lock();
+        let stalls = matches!(run, Err(Error::Stalled { .. }));
         let millis = match moment {
+            // Unoptimised code may only be slow, and then gets further in the debugger, which has no limit on time.
+            Some((_, time)) if stalls => steps.nearest(&nodes[node], time).unwrap_or(time.millis()),
             Some((_, time)) => steps.nearest(&nodes[node], time)?,
             None => -steps.set_up,
         };
-        let stalls = matches!(run, Err(Error::Stalled { .. }));
         if stalls {
             print_stderr("Type `continue`, and the debugger stops again where the node is stuck.");
         }
@@ -126,12 +165,8 @@ impl DebugArguments {
         })
     }
 
-    fn start_debugger(&self, rehearsal: Rehearsal) -> Result<u8, Error> {
-        let program =
-            env::current_exe().map_err(Error::path("find", Path::new("the simulation")))?;
-        let mut arguments: Vec<String> =
-            env::args_os().skip(1).map(|word| word.display().to_string()).collect();
-        arguments.insert(1, format!("--rehearsed={}", json!(rehearsal)));
+    fn start_debugger(&self, program: &Path, rehearsal: Rehearsal) -> Result<u8, Error> {
+        let arguments = arguments_with(format!("--rehearsed={}", json!(rehearsal)));
         let session = json!({
             "program": program.to_string_lossy(),
             "arguments": arguments,
@@ -160,7 +195,7 @@ impl DebugArguments {
         let stop = Once::new();
         debugger::attach(rehearsal.stalls);
         debugger::on_step(move |NodeStep { node, clock, time }| {
-            let millis = clock.cast_signed() - rehearsal.set_up;
+            let millis = time.map_or(clock.cast_signed() - rehearsal.set_up, Time::millis);
             debugger::set_thread_name(&format!(
                 "{}@{:.3}",
                 &nodes[node],
@@ -184,6 +219,14 @@ impl DebugArguments {
         }
         Ok(0)
     }
+}
+
+/// The arguments of this process, with one more flag.
+fn arguments_with(flag: String) -> Vec<String> {
+    let mut arguments: Vec<String> =
+        env::args_os().skip(1).map(|word| word.display().to_string()).collect();
+    arguments.insert(1, flag);
+    arguments
 }
 
 fn describe_end(run: &Result<FinishedRun, Error>) -> String {
@@ -245,14 +288,14 @@ impl StepTimes {
     /// The time of the step that a story's line at `time` refers to, or else of the node's next step.
     fn nearest(&self, node: &str, time: Time) -> Result<i64, Error> {
         let asked = time.millis();
-        let times = || self.of_node.iter().map(|clock| clock - self.set_up);
-        let just_before = times().rfind(|millis| (asked - SYNC_MILLIS..=asked).contains(millis));
-        if let Some(millis) = just_before.or_else(|| times().find(|millis| *millis > asked)) {
+        let steps = || self.of_node.iter().map(|clock| clock - self.set_up);
+        let just_before = steps().rfind(|millis| (asked - SYNC_MILLIS..=asked).contains(millis));
+        if let Some(millis) = just_before.or_else(|| steps().find(|millis| *millis > asked)) {
             return Ok(millis);
         }
 
         let end = Time::from_millis(self.end - self.set_up);
-        let last = Time::from_millis(times().next_back().unwrap_or_default());
+        let last = Time::from_millis(steps().next_back().unwrap_or_default());
         let problem = if time > end {
             format!("the run ends at {end}")
         } else {

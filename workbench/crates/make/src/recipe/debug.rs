@@ -33,7 +33,7 @@ fn latest(make: &Context, typed: &MakeArgs) -> Result<Invocation, MakeError> {
     }
     latest_failure::read(make.workspace.root(), stage).ok_or_else(|| {
         MakeError::Asked(format!(
-            "no failing simulation of {stage} is on record, and a rule test can't be repeated here.\n\
+            "no failing simulation of {stage} is on record, and a rule test can't be debugged here.\n\
              Choose a run with SEED= or SCENARIO=, or find one: make shrink MODULE={stage}"
         ))
     })
