@@ -71,7 +71,7 @@ For watch, lab and book-serve:
                                       as behind a reverse proxy
 
 More commands:
-make debug MODULE=mine AT=n1@2.392    repeat the latest failure in a debugger,
+make debug MODULE=mine AT=n1@2.392    rerun the latest failure in a debugger,
                                       and stop at that node and time
                                       (SEED=, SCENARIO=, DEBUGGER=lldb)
 make lab PUZZLE=figure-8              open one of the puzzles
