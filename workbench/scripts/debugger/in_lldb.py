@@ -1,5 +1,6 @@
 """Starts the run of `make debug` in lldb or lldb-dap, and stops in the reader's code. See `debug_session.py`."""
 
+import os
 from pathlib import Path
 
 import lldb  # type: ignore[import, unused-ignore]
@@ -63,6 +64,11 @@ def __lldb_init_module(debugger: lldb.SBDebugger, _globals: object) -> None:
     launch.SetWorkingDirectory(str(session.root))
     # Many containers don't let a debugger turn off address randomisation.
     launch.SetLaunchFlags(launch.GetLaunchFlags() & ~lldb.eLaunchFlagDisableASLR)
+    if os.isatty(1):
+        # If lldb relays the output of a program that a script has launched, Ctrl-C freezes it.
+        launch.AddSuppressFileAction(0, True, False)
+        for stream in [1, 2]:
+            launch.AddOpenFileAction(stream, os.ttyname(1), False, True)
     target.SetLaunchInfo(launch)
     error = lldb.SBError()
     target.Launch(launch, error)
