@@ -5,6 +5,9 @@
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::fd::AsFd;
+use std::sync::mpsc;
+use std::thread;
+use std::time::Duration;
 
 use runner::console::print_to;
 use runner::system::mute_stderr;
@@ -43,7 +46,10 @@ impl OwnStdout {
 impl Drop for OwnStdout {
     fn drop(&mut self) {
         // Flush while stdout is still `/dev/null`, to discard any unfinished line that a server printed.
-        let _ = io::stdout().flush();
+        // A node that hangs inside `println!` holds stdout's lock forever, so don't wait long.
+        let (sender, flushed) = mpsc::channel();
+        let _ = thread::Builder::new().spawn(move || sender.send(io::stdout().flush()));
+        let _ = flushed.recv_timeout(Duration::from_secs(1));
         let _ = dup2_stdout(&self.0);
         mute_stderr(false);
     }

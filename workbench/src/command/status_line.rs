@@ -1,12 +1,14 @@
 //! Shows the progress of a long command on stderr. A terminal gets one *live* line, which is redrawn in place. A file
 //! or a pipe gets an ordinary (*plain*) line from time to time.
 
+use std::io;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use indicatif::ProgressBar;
-use runner::console::{Console, print_stderr, progress_bar};
+use console::Term;
+use indicatif::{ProgressBar, ProgressDrawTarget};
+use runner::console::{Console, print_stderr, progress_bar, unlocked_stderr};
 
 /// The shortest time between plain lines. The interval grows to a tenth of the elapsed time, up to [`MAX_INTERVAL`].
 const MIN_INTERVAL: Duration = Duration::from_secs(5);
@@ -38,6 +40,14 @@ impl StatusLine {
     }
 
     fn start(bar: ProgressBar) -> StatusLine {
+        const DRAWS_PER_SECOND: u8 = 20;
+        if !bar.is_hidden()
+            && let Ok(stderr) = unlocked_stderr()
+        {
+            let terminal = Term::read_write_pair(io::stdin(), stderr);
+            bar.set_draw_target(ProgressDrawTarget::term(terminal, DRAWS_PER_SECOND));
+        }
+
         let (sender, dropped) = channel();
         let shown = bar.clone();
         let tick = move || {

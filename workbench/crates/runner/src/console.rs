@@ -1,7 +1,9 @@
 //! Console output. Progress goes to stderr. If stderr is a terminal, progress appears on a *live line*, which is
 //! updated in place. Otherwise, each update is printed as a new, plain line.
 
+use std::fs::File;
 use std::io::{self, IsTerminal, Write};
+use std::os::fd::AsFd;
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -233,8 +235,18 @@ static PRINTING: AtomicUsize = AtomicUsize::new(0);
 /// is not an error.
 pub fn print_stderr(line: &str) {
     PRINTING.fetch_add(1, Ordering::SeqCst);
-    let _ = writeln!(io::stderr(), "{}", escape_control(line));
+    let text = format!("{}\n", escape_control(line));
+    let _ = match unlocked_stderr() {
+        Ok(mut file) => file.write_all(text.as_bytes()),
+        Err(_) => io::stderr().write_all(text.as_bytes()),
+    };
     PRINTING.fetch_sub(1, Ordering::SeqCst);
+}
+
+/// Stderr without the standard library's lock, which a simulated node holds forever if it hangs inside `eprintln!`.
+#[doc(hidden)]
+pub fn unlocked_stderr() -> io::Result<File> {
+    io::stderr().as_fd().try_clone_to_owned().map(File::from)
 }
 
 /// Whether some thread is writing to stderr. A pager or Ctrl-S can block such a write for any length of time.
