@@ -73,7 +73,9 @@ impl TrafficLimits {
     /// A correct server may copy all data several times per second on each link, and several times for each request.
     fn max_bytes_per_second(&self) -> u64 {
         let copies = 200 + 10 * self.links + 10 * self.requests_in_second;
-        copies.saturating_mul(self.client_bytes).saturating_add(20_000_000)
+        // Many small messages are left to the limits on their number, because a storm can be shrunk.
+        let base = 20_000_000 + 100 * self.second.messages;
+        copies.saturating_mul(self.client_bytes).saturating_add(base)
     }
 
     /// Counts a message, and says if it exceeds a limit. `late_replies` is the run's total so far.
