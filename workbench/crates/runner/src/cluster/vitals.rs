@@ -69,7 +69,7 @@ pub(crate) struct MemoryUse {
 }
 
 #[derive(Debug, Clone, Copy, Default)]
-enum Phase {
+enum Timing {
     /// There is no event loop, as in a rule test.
     #[default]
     Untimed,
@@ -86,7 +86,7 @@ pub(crate) struct Vitals {
     pub steps: Gauge,
     /// The virtual clock, in milliseconds.
     pub clock: Gauge,
-    phase: Mutex<Phase>,
+    phase: Mutex<Timing>,
     /// The index of the node that took the latest step.
     last_node: Gauge,
     is_in_step: AtomicBool,
@@ -219,25 +219,25 @@ impl Vitals {
     }
 
     pub fn start_set_up(&self) {
-        *self.phase.lock() = Phase::SetUp;
+        *self.phase.lock() = Timing::SetUp;
     }
 
     pub fn start_main_phase(&self) {
-        *self.phase.lock() = Phase::Started(self.clock.get());
+        *self.phase.lock() = Timing::Started(self.clock.get());
     }
 
     /// The virtual time, once the main phase has started.
     pub fn now(&self) -> Option<Time> {
-        let Phase::Started(origin) = *self.phase.lock() else { return None };
+        let Timing::Started(origin) = *self.phase.lock() else { return None };
         Some(Time::ZERO + Duration::from_millis(self.clock.get() - origin))
     }
 
     /// The virtual time, as in `3.200 s into the run`.
     pub fn when(&self) -> Option<String> {
         match *self.phase.lock() {
-            Phase::Untimed => None,
-            Phase::SetUp => Some(failure::during_set_up()),
-            Phase::Started(origin) => {
+            Timing::Untimed => None,
+            Timing::SetUp => Some(failure::during_set_up()),
+            Timing::Started(origin) => {
                 let elapsed = Duration::from_millis(self.clock.get() - origin);
                 Some(failure::into_the_run(Time::ZERO + elapsed))
             }
