@@ -41,6 +41,10 @@ pub(super) fn of_stall(stall: Stall, node: Option<&str>) -> Runaway {
             "The simulation's thread is asleep. Look for a blocking call such as std::thread::sleep \
              (use tokio::time::sleep), a channel from std, or a std::sync::Mutex that is locked twice."
         }
+        // The polls of such a task aren't counted, so we can't tell one endless poll from many.
+        Stall::Computing if node.is_none() => &format!(
+            "{MISSING_AWAIT} It may also await only what is ready at once, such as yield_now."
+        ),
         Stall::Computing => &format!("It is computing without a pause. {MISSING_AWAIT}"),
         Stall::AlwaysReady => {
             "A task is always ready to run, so virtual time can't advance. Look for a loop that awaits only \
@@ -79,10 +83,12 @@ fn of_memory(used: MemoryUse, node: Option<&str>, vitals: &Vitals) -> Runaway {
     let sent = vitals.recent_bytes.get();
 
     let mut what = format!("the nodes need more than {} of memory", size(vitals.max_memory()));
-    if let Some(node) = node {
+    // If memory grows slowly, the node that crosses the limit needn't be the one that leaks.
+    let is_gradual = in_this_step < bytes / 2;
+    if let Some(node) = node.filter(|_| !is_gradual) {
         what += &format!(", and {node} is asking for more");
     }
-    let details = if in_this_step >= bytes / 2 {
+    let mut details = if !is_gradual {
         format!(
             "One task asked for {} without waiting. {MISSING_AWAIT} Otherwise, look for a collection that \
              keeps doubling.",
@@ -104,9 +110,12 @@ fn of_memory(used: MemoryUse, node: Option<&str>, vitals: &Vitals) -> Runaway {
     } else {
         format!(
             "The memory grew over time, and {alive_tasks} tasks are alive. Look for a collection or a channel that \
-             only grows, such as a list that collects duplicates."
+             only grows, such as a list that collects duplicates. Reserved capacity counts too."
         )
     };
+    if let Some(node) = node.filter(|_| is_gradual) {
+        details += &format!(" {node} was running, but any node may hold the memory.");
+    }
     Runaway::new(node, what, details)
 }
 
