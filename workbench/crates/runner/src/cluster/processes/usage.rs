@@ -95,9 +95,10 @@ fn left_in_cgroups(controller: &str, limit: &str, used: &str) -> u64 {
         // Don't count cached files as used, because they are freed on demand. In cgroups v1, only the key
         // `total_inactive_file` includes the cache of child cgroups.
         let stat = |key| number_after(key, &group.join("memory.stat"));
-        let cache =
-            is_memory.then(|| stat("total_inactive_file").or_else(|| stat("inactive_file")));
-        Some(limit?.saturating_sub(used?.saturating_sub(cache.flatten().unwrap_or(0))))
+        let inactive = stat("total_inactive_file").or_else(|| stat("inactive_file"));
+        let active = stat("total_active_file").or_else(|| stat("active_file"));
+        let cache = if is_memory { inactive.unwrap_or(0) + active.unwrap_or(0) } else { 0 };
+        Some(limit?.saturating_sub(used?.saturating_sub(cache)))
     };
     let own = own_cgroup(controller).unwrap_or_default();
     own.ancestors().filter_map(left).min().unwrap_or(u64::MAX)
