@@ -103,6 +103,11 @@ impl Failure {
             | Failure::RuleTestsDoNotCompile(output)
             | Failure::BrokenRule(output) => format!("{}\n", output.trim_end()),
             Failure::Checkpoint(missed) => missed.details(&Diagnosis::of_outcome(&missed.outcome)),
+            // The headline has the error's first line, and the run is too expensive to repeat for the rest.
+            Failure::Seed(outcome) if outcome.is_endless => {
+                let error = Diagnosis::of_outcome(outcome).why;
+                error.split_once('\n').unwrap_or_default().1.to_owned()
+            }
             Failure::Seed(outcome) => finding(outcome),
             Failure::Overloaded { .. } => {
                 "Close other programs, then save or rebuild the node to sweep again.\n".to_owned()
