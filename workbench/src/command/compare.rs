@@ -75,13 +75,20 @@ impl CompareArguments {
 
         let count = seeds.end - seeds.start;
         let status = StatusLine::counting(count, true);
-        let outcomes = RefCell::new([vec![], vec![]]);
+        let outcomes = RefCell::<[Vec<SeedOutcome>; 2]>::default();
         let add = |index: usize, outcome| {
             let mut outcomes = outcomes.borrow_mut();
             outcomes[index].push(outcome);
             let both = outcomes[0].len().min(outcomes[1].len());
             status.set_position(both as u64);
             status.set(format!("{both} of {count} seeds"));
+
+            // A runaway ends its stage's sweep, so the other stage's later seeds couldn't be compared.
+            let is_last = outcomes.iter().any(|runs| {
+                runs.len() <= outcomes[index].len()
+                    && runs.last().is_some_and(SeedOutcome::is_runaway)
+            });
+            if is_last { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         };
         status.set(format!("0 of {count} seeds"));
         let from = self.sweep(0, &self.from, count, |outcome| add(0, outcome));
@@ -122,7 +129,7 @@ impl CompareArguments {
         index: usize,
         program: &Path,
         count: u64,
-        each: impl Fn(SeedOutcome),
+        each: impl Fn(SeedOutcome) -> ControlFlow<()>,
     ) -> Result<(), Error> {
         let name = self.name(index, program);
         // The outcomes are JSON, which needs no colours.
@@ -130,10 +137,8 @@ impl CompareArguments {
             StageProgram::of(name.clone(), Some(program.to_owned()), Terminal::default());
         let mut judged = 0;
         let ended = simulation.outcomes(&self.flags, count, |outcome| {
-            let is_last = outcome.is_runaway();
-            each(outcome);
             judged += 1;
-            if is_last { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+            each(outcome)
         });
         match (ended.await?, judged) {
             (Ok(()), _) => Ok(()),
