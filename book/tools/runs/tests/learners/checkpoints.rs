@@ -109,8 +109,7 @@ fn a_server_with_the_rules_so_far_reaches_its_checkpoint_but_not_the_next() {
         let start = match *challenge {
             "heartbeat" => gives_up_on_peers(challenge),
             "heartbeat-gossip" => named("heartbeat"),
-            "kafka-5b" => super::logs::uses_seq_kv(),
-            "kafka-5c" => named("kafka-5a"),
+            "kafka-5b" | "kafka-5c" => named("kafka-5a"),
             "txn-6b" | "txn-6c" => retries_every_few_seconds(),
             "causal-broadcast" => named("broadcast-3c"),
             "paxos" => named("quorum"),

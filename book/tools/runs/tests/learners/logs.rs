@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
-use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 
 use super::Table;
@@ -45,6 +44,7 @@ pub fn add(table: &mut Table) {
         node(&[Cells, JumpsGaps, WritesBehind]),
     );
     table.wrong("remembers gaps as empty", node(&[Cells, RemembersGaps]));
+    table.unseen("seq-kv for lin-kv", node(&[Lists, Sequential]));
 
     table.challenge("kafka-5c");
     table.right("a leader for each key", node(&[Leaders]));
@@ -58,11 +58,6 @@ pub fn add(table: &mut Table) {
     table.wrong("leaders write their lists to lin-kv behind", node(&[Leaders, WritesBehind]));
     table.wrong("each node has a block of offsets", node(&[Leaders, Copies, JumpsGaps, Blocks]));
     table.large("a list in lin-kv, as in 5b", node(&[Lists]));
-}
-
-/// A server that passes the sweep of 5b, but not its checkpoint.
-pub fn uses_seq_kv() -> Program {
-    twisted::<Logs, Twist>(&[Lists, Sequential])
 }
 
 #[derive(Clone, Copy, PartialEq)]
