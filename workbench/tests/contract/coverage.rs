@@ -18,6 +18,9 @@ const EXERCISED: &str =
 const UNRELATED: &str = "help challenges new remove diff prune build clean book site book-serve maelstrom \
     test-all test-changed test-rest test-browser lint bench bench-sweeps fuzz soak dist";
 
+/// This goal needs a debugger, so `scripts/debugger/check.py` tests it.
+const DEBUG: &str = "debug";
+
 pub fn trials() -> Vec<Trial> {
     vec![
         Trial::test("every_workload_has_a_subject", every_workload_has_a_subject),
@@ -50,7 +53,7 @@ fn every_command_is_exercised() -> Result<(), Failed> {
     let goals =
         stdout(Command::new("make").arg("help").current_dir(REPOSITORY).env_remove("MAKEFLAGS"));
     names.extend(goals.lines().filter_map(|line| first_word(line.strip_prefix("make ")?)));
-    require(names, EXERCISED.split(' ').chain(UNRELATED.split(' ')), "exercise.rs")
+    require(names, EXERCISED.split(' ').chain(UNRELATED.split(' ')).chain([DEBUG]), "exercise.rs")
 }
 
 /// A workload's own findings need no subject each, because they all come from one checker.

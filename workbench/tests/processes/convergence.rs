@@ -20,7 +20,10 @@ steps = [
 fn lines_about_reads(node: &str) -> Vec<String> {
     let finished = Launcher::of_scenario(node, SCENARIO).run();
     let lines = finished.stderr.lines().filter_map(|line| Some(line.split_once(" s  ")?.1));
-    lines.filter(|line| line.contains(':')).map(str::to_owned).collect()
+    lines
+        .filter(|line| line.contains(':') && !line.contains(" logs: "))
+        .map(str::to_owned)
+        .collect()
 }
 
 fn a_node_catches_up_if_values_are_retried() {

@@ -51,7 +51,7 @@ fn check_those(finished: &Finished, files: &[&str]) {
     let entries = finished.store.join("latest").read_dir().expect("store/latest is a folder");
     let mut names: Vec<_> = entries.map(|entry| entry.expect("an entry").file_name()).collect();
     names.sort();
-    names.retain(|name| name != SPREAD && name != STORY);
+    names.retain(|name| name != SPREAD && name != STORY && name != "logs.txt");
     assert_eq!(names, files, "the files of {}", finished.store.display());
     let foreign = Store::folder(&finished.store.join("latest")).foreign_file();
     assert_eq!(foreign.expect("a folder"), None, "`workbench prune` knows every file");

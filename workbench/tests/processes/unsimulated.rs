@@ -228,7 +228,9 @@ fn what_a_node_writes_to_stderr_reaches_its_log() {
         let run = |command| using(what, format!("{command} {IDS} {faults}").trim()).run();
         let single = run("test");
         let logs = single.text("node-logs/n0.log") + &single.text("node-logs/n1.log");
-        assert!(logs.contains("debugging\n") && !single.stderr.contains("debugging"), "{what}");
+        assert!(logs.contains("debugging\n"), "{what}");
+        let mut shown = single.stderr.lines().filter(|line| line.contains("debugging"));
+        assert!(shown.all(|line| line.contains(" logs: ")), "{what}: {}", single.stderr);
         assert!(!run("sweep --seeds 2").stderr.contains("debugging"), "{what}");
     }
 }

@@ -405,7 +405,7 @@ fn a_failing_round_does_not_run_every_seed() {
 fn a_stall_is_shown_once_and_not_run_again() {
     let watch = Watch::start("stalls");
     let state = watch.wait_for("invalid");
-    assert_in_order(state["text"].as_str().expect("the error"), &["infinite loop"]);
+    assert_in_order(state["text"].as_str().expect("the error"), &["a blocking call"]);
     assert_eq!(fs::read_to_string(watch.folder.join("commands")).expect("a file"), "outcomes\n");
     let stdout = watch.end().stdout;
     assert_eq!(stdout.matches("hardly anything happened").count(), 1, "{stdout}");

@@ -10,8 +10,9 @@ use crate::small_runs::{SCENARIOS, SHRUNK};
 use crate::{chapters, electives, solutions, sources};
 
 /// Commands that no test of the pages runs: the help, and runs of a reader's own stages and programs. The CI step
-/// `own_node` runs the last one.
-const NOT_RUN: [&str; 7] = [
+/// `own_node` runs the last one, and `debugger` the scenario of `my-bug`.
+const NOT_RUN: [&str; 8] = [
+    "make simulate MODULE=my-bug SCENARIO=target/watch/my-bug.toml",
     "make simulate MODULE=echo FLAGS=--help",
     "make simulate MODULE=my-stage SEED=1",
     "make simulate MODULE=my-tree SEED=1",
