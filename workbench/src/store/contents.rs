@@ -8,7 +8,7 @@ use world::error::Error;
 use super::{JUDGEMENT, MEMBERSHIP, Store};
 
 /// The names of all files that the workbench writes for a run or a sweep, or that earlier versions wrote.
-pub(crate) const FILES: [&str; 28] = [
+pub(crate) const FILES: [&str; 29] = [
     "conflict.json",
     "converged.svg",
     "history.json",
@@ -17,6 +17,7 @@ pub(crate) const FILES: [&str; 28] = [
     JUDGEMENT,
     "latency-quantiles.svg",
     "latency.svg",
+    "logs.txt",
     MEMBERSHIP,
     "messages-per-second.svg",
     "messages.svg",
