@@ -16,11 +16,11 @@ pub fn check(book: &MDBook) -> Result<(), Error> {
     if !folders.any(|path| path.is_file()) {
         return Ok(());
     }
-    // A reader may have replaced a link with a file of their own, so the plain files are stashed, and not discarded.
-    // The last path keeps git from stashing everything if the list is empty.
+    // A reader may have replaced a link with a file of their own, so the plain files are saved in a stash first.
     Err(Error::msg(
         "The book needs symbolic links, but git checked them out as plain files. To restore them:\n  \
          git config core.symlinks true\n  \
-         git diff --name-only --diff-filter=T | xargs git stash push -- book/theme/player",
+         git stash store --message backup $(git stash create)\n  \
+         git diff --name-only --diff-filter=T | xargs git restore",
     ))
 }

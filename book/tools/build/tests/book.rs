@@ -144,7 +144,7 @@ fn a_clone_without_symlinks_is_told_how_to_restore_them() {
         .with("book/book.toml", "output.html.additional-js = ['theme/player/clock.js']")
         .with("book/theme/player", "../../workbench/player");
     let error = build(&repository.book(), None).unwrap_err().to_string();
-    let commands =
-        "git config core.symlinks true\n  git diff --name-only --diff-filter=T | xargs git ";
-    assert!(error.contains(commands), "{error}");
+    for command in ["git config core.symlinks true", "--diff-filter=T | xargs git restore"] {
+        assert!(error.contains(command), "{error}");
+    }
 }
