@@ -227,16 +227,16 @@ fn a_stage_with_another_name_moves_on_only_if_it_meets_the_challenge() {
     }
 
     let watch = Watch::of(prepared(launcher(SERVER, "--challenge hard --draw"), add_steps));
-    watch.wait_for("not valid");
+    watch.wait_for("invalid");
     assert!(!watch.end().stderr.contains("Edited"));
 
     let watch = Watch::of(prepared(launcher(SERVER, "--challenge easy --draw"), add_steps));
-    watch.wait_for("meets");
+    watch.wait_for("valid");
     assert!(!watch.end().stderr.contains("Edited"), "a few seeds are not enough");
 
     let watch =
         Watch::of(prepared(launcher(SERVER, "--challenge easy --draw --seeds 100"), add_steps));
-    watch.wait_for("meets");
+    watch.wait_for("valid");
     assert_says(&watch.end().stderr, "every command now tests easy.");
 }
 
