@@ -50,6 +50,8 @@ pub struct FailedRound {
     pub advice: String,
     /// The result of the whole round.
     pub headline: String,
+    /// How long the build and the sweep took. Scripts read this from the headline, but a terminal has no room for it.
+    pub took: Option<String>,
     /// The command that reproduces the failure.
     pub command: Option<String>,
 }

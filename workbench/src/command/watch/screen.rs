@@ -112,7 +112,11 @@ impl ScreenLayout<'_> {
     /// Commands and addresses are never wrapped, so that they can be copied.
     fn footer(&self, failed: &FailedRound, hints: Option<&str>) -> String {
         let mut text = failed.advice.clone();
-        text += &self.headline(Some(RoundKind::Invalid), &failed.headline);
+        let headline = match (&failed.took, self.columns) {
+            (Some(took), None) => format!("{} {took}", failed.headline),
+            _ => failed.headline.clone(),
+        };
+        text += &self.headline(Some(RoundKind::Invalid), &headline);
         if let Some(run) = &failed.run {
             text += &self.prose(&run.describe_search().unwrap_or_default());
             text += &self.prose(&run.verdict());

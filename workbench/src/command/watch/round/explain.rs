@@ -13,7 +13,9 @@ use super::{Build, Round};
 use crate::assessment::{Diagnosis, Swept};
 use crate::command::shrinking::SHRINK_FURTHER;
 use crate::command::watch::failed_round::{FailedRound, FailurePart, ShownRun};
-use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, count_failures};
+use crate::command::watch::round_outcome::{
+    Observer, RoundKind, RoundOutcome, Took, count_failures,
+};
 use crate::command::watch::subject::WatchSubject;
 use crate::output::seed_outcome::SeedOutcome;
 
@@ -74,6 +76,8 @@ impl<O: Observer> Round<'_, O> {
                 );
             }
             failed.headline = self.count(&swept, first);
+            failed.took =
+                build.map(|build| Took { building: build.took, sweeping: swept.took }.to_string());
             return self.conclude(explained).await;
         }
     }
