@@ -17,7 +17,7 @@ crate::tests![
     no_command_says_meets_if_added_flags_turn_checks_off,
     deleting_the_rule_tests_also_turns_off_the_checkpoints,
     a_chapters_watch_command_gives_the_stage_its_challenge,
-    a_stage_with_another_name_keeps_its_challenge_after_a_failure,
+    a_stage_with_another_name_moves_on_only_if_it_meets_the_challenge,
     progress_shows_the_course_and_the_next_chapter,
     progress_reports_a_stage_that_does_not_compile,
     a_failing_experiment_does_not_undo_a_step,
@@ -217,10 +217,10 @@ fn a_chapters_watch_command_gives_the_stage_its_challenge() {
     assert_says(&watch.end().stderr, "Edited my-stage/Cargo.toml: every command now tests large.");
 }
 
-fn a_stage_with_another_name_keeps_its_challenge_after_a_failure() {
+fn a_stage_with_another_name_moves_on_only_if_it_meets_the_challenge() {
     fn add_steps(folder: &Path) {
         let flags = "-w broadcast --node-count 2 --time-limit 1";
-        let challenges = format!("easy = {flags} --rate 6\nhard = {flags} --loss 1\n");
+        let challenges = format!("easy = {flags} --rate 50\nhard = {flags} --loss 1\n");
         append(&folder.join("workbench/challenges.mk"), &challenges);
         let course = "small.stage = 'mine'\neasy.stage = 'mine'\nhard.stage = 'mine'\n";
         append(&folder.join("book/course.toml"), course);
@@ -229,6 +229,15 @@ fn a_stage_with_another_name_keeps_its_challenge_after_a_failure() {
     let watch = Watch::of(prepared(launcher(SERVER, "--challenge hard --draw"), add_steps));
     watch.wait_for("invalid");
     assert!(!watch.end().stderr.contains("Edited"));
+
+    let watch = Watch::of(prepared(launcher(SERVER, "--challenge easy --draw"), add_steps));
+    watch.wait_for("valid");
+    assert!(!watch.end().stderr.contains("Edited"), "a few seeds are not enough");
+
+    let watch =
+        Watch::of(prepared(launcher(SERVER, "--challenge easy --draw --seeds 100"), add_steps));
+    watch.wait_for("valid");
+    assert_says(&watch.end().stderr, "every command now tests easy.");
 }
 
 fn progress_shows_the_course_and_the_next_chapter() {
