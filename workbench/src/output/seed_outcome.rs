@@ -205,10 +205,17 @@ impl SeedOutcome {
 
     /// Why the run is not valid, in a few words. Empty for a valid run.
     pub fn reason(&self) -> String {
+        if let Some(details) = self.details() {
+            return details;
+        }
+        if self.verdict == Some(Verdict::Unknown) && self.findings.is_empty() {
+            return "the checks were inconclusive".to_owned();
+        }
+
         // Failed operations are normal under faults, so don't mention them if the run has a violation.
         let is_reason = |name: &&str| *name != Finding::FAILURES.name() || !self.has_violation();
         let findings = self.findings.iter().map(String::as_str).filter(is_reason);
-        self.details().unwrap_or_else(|| findings.collect::<Vec<_>>().join(", "))
+        findings.collect::<Vec<_>>().join(", ")
     }
 
     /// Details of the failure: the error, the number of lost values, or the missed targets. Returns `None` if the run
@@ -253,6 +260,12 @@ mod tests {
     fn a_violation_is_named_instead_of_its_consequences() {
         let outcome = failed(Verdict::Invalid, &["altered-reply", "missed-targets", "failures"]);
         assert_eq!(outcome.reason(), "altered-reply, missed-targets");
+    }
+
+    #[test]
+    fn an_unknown_run_without_findings_has_a_reason() {
+        let outcome = SeedOutcome { verdict: Some(Verdict::Unknown), ..SeedOutcome::default() };
+        assert_eq!(outcome.headline(), "Seed 0 is unknown: the checks were inconclusive.");
     }
 
     #[test]
