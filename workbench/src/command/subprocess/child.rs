@@ -86,11 +86,13 @@ async fn communicate(
     let mut stdin = child.stdin.take().expect("stdin is piped");
     let mut stdout = BufReader::new(child.stdout.take().expect("stdout is piped"));
     let mut stderr = BufReader::new(child.stderr.take().expect("stderr is piped"));
+
     let feed = async move {
         // Ignore write errors. If the program exits before reading its input, it reports the reason itself.
         let _ = stdin.write_all(input).await;
         Ok(())
     };
+
     let read_stdout = async {
         let mut line = vec![];
         while stdout.read_until(b'\n', &mut line).await? > 0 {
@@ -103,6 +105,7 @@ async fn communicate(
         }
         io::Result::Ok(())
     };
+
     let mut errors = vec![];
     let read_stderr = async {
         while let length @ 1.. =
@@ -115,6 +118,7 @@ async fn communicate(
         }
         io::Result::Ok(())
     };
+
     let forward_interrupt = async {
         interrupt.await;
         // Signalling by PID is safe here: the child hasn't been reaped yet, so its PID can't have been reused.
@@ -123,6 +127,7 @@ async fn communicate(
         }
         pending().await
     };
+
     let listened = tokio::select! {
         biased;
         listened = async { tokio::try_join!(feed, read_stdout, read_stderr) } => listened,

@@ -101,6 +101,7 @@ impl Tasks {
         let (recorder, states) = (Recorder::default(), Recorder::default());
         let claims = Arc::<Mutex<ClaimLog>>::default();
         let stdout = Arc::<Mutex<InvalidOutputLog>>::default();
+
         let mut nodes = vec![];
         for (index, name) in names.iter().enumerate() {
             let wiring = Wiring {
@@ -124,11 +125,13 @@ impl Tasks {
                 owns_stdout: program.is_main,
                 finds_stray_tasks: program.finds_stray_tasks,
             };
+
             // Seed by index, so that renaming the nodes doesn't change the run.
             let mut rng = random::generator(seed, &format!("node n{index}"));
             let incarnation = program.start_incarnation(&wiring, 0, rng.random());
             nodes.push(NodeTask { incarnation, restarts: 0, rng, wiring });
         }
+
         Ok(Tasks {
             program: program.clone(),
             names: names.clone(),
