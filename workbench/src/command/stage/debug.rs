@@ -1,8 +1,8 @@
 //! The hidden `debug` command of a stage's simulation, which is behind `make debug`.
 //!
-//! The command starts itself twice. With `--rehearse`, it simulates the run without a debugger, to check the moment that
+//! The command starts itself twice. With `--dry-run`, it simulates the run without a debugger, to check the moment that
 //! the user has asked for, and to learn what trial runs would reveal. Then a debugger's script in `scripts/debugger`
-//! starts it with `--rehearsed`. That process simulates nothing but the one run, so no other run can hit a breakpoint.
+//! starts it with `--dry-run-result`. That process simulates nothing but the one run, so no other run can hit a breakpoint.
 
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -50,19 +50,19 @@ pub(super) struct DebugArguments {
     #[arg(long, hide = true)]
     at: Option<String>,
 
-    /// Rehearse the run with this seed, and print the result
+    /// Do a dry run with this seed, and print the result
     #[arg(long, hide = true)]
-    rehearse: Option<u64>,
+    dry_run: Option<u64>,
 
-    #[arg(long, hide = true, value_parser = |json: &str| serde_json::from_str::<Rehearsal>(json))]
-    rehearsed: Option<Rehearsal>,
+    #[arg(long, hide = true, value_parser = |json: &str| serde_json::from_str::<DryRun>(json))]
+    dry_run_result: Option<DryRun>,
 
     #[command(flatten)]
     options: Options,
 }
 
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
-struct Rehearsal {
+struct DryRun {
     seed: u64,
     has_runtimes: bool,
     stalls: bool,
@@ -80,11 +80,11 @@ impl DebugArguments {
         self.options.check()?;
         // Recording the nodes' state would call `Handler::show`, and hit the breakpoints in whatever that calls.
         let program = &program.inspected(Inspection::Off);
-        if let Some(rehearsal) = self.rehearsed {
-            return self.simulate_in_debugger(program, rehearsal);
+        if let Some(dry_run) = self.dry_run_result {
+            return self.simulate_in_debugger(program, dry_run);
         }
-        if let Some(seed) = self.rehearse {
-            return print(&format!("\n{}", json!(self.rehearse(program, seed)?))).map(|()| 0);
+        if let Some(seed) = self.dry_run {
+            return print(&format!("\n{}", json!(self.do_dry_run(program, seed)?))).map(|()| 0);
         }
 
         let seed = self.options.seed_or_random();
@@ -93,27 +93,27 @@ impl DebugArguments {
         let this_program =
             env::current_exe().map_err(Error::path("find", Path::new("the simulation")))?;
         let mut command = Command::new(&this_program);
-        command.args(arguments_with(format!("--rehearse={seed}"))).stderr(Stdio::inherit());
+        command.args(arguments_with(format!("--dry-run={seed}"))).stderr(Stdio::inherit());
         let output = command.output().map_err(Error::path("run", &this_program))?;
         if output.status.code() == Some(WRONG_ARGUMENTS.into()) {
             return Ok(WRONG_ARGUMENTS);
         }
 
         let result = output.stdout.rsplit(|byte| *byte == b'\n').next().unwrap_or_default();
-        let rehearsal = serde_json::from_slice(result).unwrap_or_else(|_| {
+        let dry_run = serde_json::from_slice(result).unwrap_or_else(|_| {
             print_stderr(
                 "A node ends the process, as a stack overflow does. Type `continue` to get there.",
             );
             let (node, time) = moment.unwrap_or((0, Time::ZERO));
-            Rehearsal {
+            DryRun {
                 seed,
                 node,
                 millis: time.millis(),
                 skips_set_up: moment.is_some(),
-                ..Rehearsal::default()
+                ..DryRun::default()
             }
         });
-        self.start_debugger(&this_program, rehearsal)
+        self.start_debugger(&this_program, dry_run)
     }
 
     fn moment(&self, seed: u64) -> Result<Option<(usize, Time)>, Error> {
@@ -123,7 +123,7 @@ impl DebugArguments {
             .transpose()
     }
 
-    fn rehearse(&self, program: &Program, seed: u64) -> Result<Rehearsal, Error> {
+    fn do_dry_run(&self, program: &Program, seed: u64) -> Result<DryRun, Error> {
         let nodes = self.options.for_seed(seed).nodes;
         let moment = self.moment(seed)?;
         let status = StatusLine::plain("simulating the run without the debugger");
@@ -154,23 +154,15 @@ impl DebugArguments {
         }
         let skips_set_up =
             steps.has_main_phase && moment.is_some_and(|(_, time)| time >= Time::ZERO);
-        Ok(Rehearsal {
-            seed,
-            has_runtimes,
-            stalls,
-            set_up: steps.set_up,
-            node,
-            millis,
-            skips_set_up,
-        })
+        Ok(DryRun { seed, has_runtimes, stalls, set_up: steps.set_up, node, millis, skips_set_up })
     }
 
-    fn start_debugger(&self, program: &Path, rehearsal: Rehearsal) -> Result<u8, Error> {
-        let arguments = arguments_with(format!("--rehearsed={}", json!(rehearsal)));
+    fn start_debugger(&self, program: &Path, dry_run: DryRun) -> Result<u8, Error> {
+        let arguments = arguments_with(format!("--dry-run-result={}", json!(dry_run)));
         let session = json!({
             "program": program.to_string_lossy(),
             "arguments": arguments,
-            "node": self.options.for_seed(rehearsal.seed).nodes[rehearsal.node],
+            "node": self.options.for_seed(dry_run.seed).nodes[dry_run.node],
             "sources": self.sources.to_string_lossy(),
         });
         fs::write(SESSION, session.to_string())
@@ -190,28 +182,25 @@ impl DebugArguments {
         Err(Error::path("run", debugger)(command.exec()))
     }
 
-    fn simulate_in_debugger(&self, program: &Program, rehearsal: Rehearsal) -> Result<u8, Error> {
-        let nodes = self.options.for_seed(rehearsal.seed).nodes;
+    fn simulate_in_debugger(&self, program: &Program, dry_run: DryRun) -> Result<u8, Error> {
+        let nodes = self.options.for_seed(dry_run.seed).nodes;
         let stop = Once::new();
-        debugger::attach(rehearsal.stalls);
+        debugger::attach(dry_run.stalls);
         debugger::on_step(move |NodeStep { node, clock, time }| {
-            let millis = time.map_or(clock.cast_signed() - rehearsal.set_up, Time::millis);
+            let millis = time.map_or(clock.cast_signed() - dry_run.set_up, Time::millis);
             debugger::set_thread_name(&format!(
                 "{}@{:.3}",
                 &nodes[node],
                 Time::from_millis(millis).seconds()
             ));
-            let is_skipped = rehearsal.skips_set_up && time.is_none();
-            if node == rehearsal.node && !is_skipped && millis >= rehearsal.millis {
+            let is_skipped = dry_run.skips_set_up && time.is_none();
+            if node == dry_run.node && !is_skipped && millis >= dry_run.millis {
                 stop.call_once(|| debugger::workbench_stop());
             }
         });
 
-        let run = finish_run(
-            program.without_trials(rehearsal.has_runtimes),
-            &self.options,
-            rehearsal.seed,
-        );
+        let run =
+            finish_run(program.without_trials(dry_run.has_runtimes), &self.options, dry_run.seed);
         print_stderr(&describe_end(&run));
         if let KeptJournal::InMemory(journal) = run?.journal {
             fs::write(JOURNAL, &*journal).map_err(Error::path("write", Path::new(JOURNAL)))?;
