@@ -1,7 +1,7 @@
 //! Detects a simulation that *crawls*: it keeps handling events, but its clock has nearly stopped.
 //!
 //! For example, each message scans a list that each message makes longer. No count of messages or bytes shows that, so
-//! this limit is on the processor time of a *lap*, which is one simulated second.
+//! this limit is on the processor time of one simulated second.
 
 use std::time::Duration;
 
@@ -9,15 +9,15 @@ use tokio::time::Instant;
 
 #[derive(Debug)]
 pub struct Pace {
-    /// How much processor time a lap without messages may take.
+    /// How much processor time a simulated second without messages may take.
     pub limit: Duration,
-    /// The virtual time and the processor time at which the current lap started.
+    /// The virtual time and the processor time at which the current simulated second started.
     start: Option<(Instant, Duration)>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub enum Lap {
-    New,
+pub enum PaceCheck {
+    NewSecond,
     InTime,
     TooSlow,
 }
@@ -31,16 +31,16 @@ impl Pace {
 
     /// `now` is the virtual time, and `worked` is the processor time of the simulation's thread. `messages` were
     /// sent in this simulated second.
-    pub fn check(&mut self, now: Instant, worked: Duration, messages: u64) -> Lap {
+    pub fn check(&mut self, now: Instant, worked: Duration, messages: u64) -> PaceCheck {
         // Give a storm of cheap messages the time to reach a limit that counts, which is the same on every machine.
         let limit = self.limit + Duration::from_micros(50 * messages.min(100_000));
         match self.start {
             Some((started, worked_before)) if now - started < Duration::from_secs(1) => {
-                if worked - worked_before > limit { Lap::TooSlow } else { Lap::InTime }
+                if worked - worked_before > limit { PaceCheck::TooSlow } else { PaceCheck::InTime }
             }
             _ => {
                 self.start = Some((now, worked));
-                Lap::New
+                PaceCheck::NewSecond
             }
         }
     }
@@ -54,7 +54,7 @@ mod tests {
     fn is_stopped(mut pace: Pace, seconds: u32) -> bool {
         let start = Instant::now();
         let mut times = (0..1000).map(|tenths| Duration::from_millis(100) * tenths);
-        times.any(|time| pace.check(start + time, time * seconds, 0) == Lap::TooSlow)
+        times.any(|time| pace.check(start + time, time * seconds, 0) == PaceCheck::TooSlow)
     }
 
     #[test]

@@ -8,7 +8,7 @@ use super::EventLoop;
 use crate::cluster::Cluster;
 use crate::cluster::runaway::Runaway;
 use crate::debugger;
-use crate::run::pace::Lap;
+use crate::run::pace::PaceCheck;
 use crate::system::cpu_time;
 
 impl EventLoop<'_> {
@@ -41,10 +41,10 @@ impl EventLoop<'_> {
     #[cold]
     pub(super) fn check_pace(&mut self) {
         match self.pace.check(self.moment, cpu_time(), self.traffic_limits.second.messages) {
-            Lap::New => self.watchdog.vitals.samples.lock().clear(),
-            Lap::InTime => {}
-            Lap::TooSlow if debugger::is_attached() => {}
-            Lap::TooSlow => self.fail_for_runaway(self.explain_crawl()),
+            PaceCheck::NewSecond => self.watchdog.vitals.samples.lock().clear(),
+            PaceCheck::InTime => {}
+            PaceCheck::TooSlow if debugger::is_attached() => {}
+            PaceCheck::TooSlow => self.fail_for_runaway(self.explain_crawl()),
         }
     }
 
