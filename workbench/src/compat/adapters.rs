@@ -20,6 +20,7 @@ use world::workload::{ClientStep, Explanation, Request, Results, Session, Worklo
 
 use crate::command::single_run::conclude::conclude_with;
 use crate::command::single_run::run_and_judge;
+use crate::command::watch::{Took, count_failures};
 use crate::options::Options;
 use crate::options::plan_source::PlanSource;
 use crate::output::print::render_summary;
@@ -59,6 +60,11 @@ impl FinishedRun<'_> {
 /// Writes a run's files, except the journal of its messages, and renders the report. Returns the summary to print.
 pub fn conclude_run(run: &FinishedRun, store: &Store, console: &Console) -> Result<String, Error> {
     conclude_with(run, PlanSource::inferred(&run.info), store, console)
+}
+
+/// Counts a sweep's failures, and says how long its round took.
+pub fn not_valid(failed: usize, seeds: u64, first: u64, took: Took) -> String {
+    format!("{} {took}", count_failures(failed as u64, seeds, first))
 }
 
 /// The name of node number `index`: `n0`, `n1`, …

@@ -14,7 +14,7 @@ pub use world::{
     edn, endpoint, error, history_files, json_key, names, network, random, service, time,
 };
 
-pub use self::adapters::{conclude_run, read_operations, telling};
+pub use self::adapters::{conclude_run, not_valid, read_operations, telling};
 pub use crate::command::exit::{HELP_WIDTH, usage_error as refuse};
 pub use crate::command::shrink as process_shrink;
 pub use crate::command::single_run::conclude;

@@ -61,11 +61,6 @@ pub fn count_failures(failed: u64, judged: u64, first: u64) -> String {
     format!("{failed} of {} {are} not valid; the first is seed {first}.", counted(judged, "run"))
 }
 
-/// Counts a sweep's failures, and says how long its round took.
-pub fn not_valid(failed: usize, seeds: u64, first: u64, took: Took) -> String {
-    format!("{} {took}", count_failures(failed as u64, seeds, first))
-}
-
 impl RoundOutcome {
     pub fn broken(headline: &str, text: String) -> RoundOutcome {
         RoundOutcome::of(RoundKind::Broken, headline, text)
