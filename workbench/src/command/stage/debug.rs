@@ -54,15 +54,15 @@ pub(super) struct DebugArguments {
     #[arg(long, hide = true)]
     dry_run: Option<u64>,
 
-    #[arg(long, hide = true, value_parser = |json: &str| serde_json::from_str::<DryRun>(json))]
-    dry_run_result: Option<DryRun>,
+    #[arg(long, hide = true, value_parser = |json: &str| serde_json::from_str::<DryRunResult>(json))]
+    dry_run_result: Option<DryRunResult>,
 
     #[command(flatten)]
     options: Options,
 }
 
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
-struct DryRun {
+struct DryRunResult {
     seed: u64,
     has_runtimes: bool,
     stalls: bool,
@@ -105,12 +105,12 @@ impl DebugArguments {
                 "A node ends the process, as a stack overflow does. Type `continue` to get there.",
             );
             let (node, time) = moment.unwrap_or((0, Time::ZERO));
-            DryRun {
+            DryRunResult {
                 seed,
                 node,
                 millis: time.millis(),
                 skips_set_up: moment.is_some(),
-                ..DryRun::default()
+                ..DryRunResult::default()
             }
         });
         self.start_debugger(&this_program, dry_run)
@@ -123,7 +123,7 @@ impl DebugArguments {
             .transpose()
     }
 
-    fn do_dry_run(&self, program: &Program, seed: u64) -> Result<DryRun, Error> {
+    fn do_dry_run(&self, program: &Program, seed: u64) -> Result<DryRunResult, Error> {
         let nodes = self.options.for_seed(seed).nodes;
         let moment = self.moment(seed)?;
         let status = StatusLine::plain("simulating the run without the debugger");
@@ -154,10 +154,18 @@ impl DebugArguments {
         }
         let skips_set_up =
             steps.has_main_phase && moment.is_some_and(|(_, time)| time >= Time::ZERO);
-        Ok(DryRun { seed, has_runtimes, stalls, set_up: steps.set_up, node, millis, skips_set_up })
+        Ok(DryRunResult {
+            seed,
+            has_runtimes,
+            stalls,
+            set_up: steps.set_up,
+            node,
+            millis,
+            skips_set_up,
+        })
     }
 
-    fn start_debugger(&self, program: &Path, dry_run: DryRun) -> Result<u8, Error> {
+    fn start_debugger(&self, program: &Path, dry_run: DryRunResult) -> Result<u8, Error> {
         let arguments = arguments_with(format!("--dry-run-result={}", json!(dry_run)));
         let session = json!({
             "program": program.to_string_lossy(),
@@ -182,7 +190,7 @@ impl DebugArguments {
         Err(Error::path("run", debugger)(command.exec()))
     }
 
-    fn simulate_in_debugger(&self, program: &Program, dry_run: DryRun) -> Result<u8, Error> {
+    fn simulate_in_debugger(&self, program: &Program, dry_run: DryRunResult) -> Result<u8, Error> {
         let nodes = self.options.for_seed(dry_run.seed).nodes;
         let stop = Once::new();
         debugger::attach(dry_run.stalls);
