@@ -1,5 +1,6 @@
 //! Why a server doesn't meet its challenge, and the words for that.
 
+use workbench_make::latest_failure::debugging_advice;
 use world::text::{counted, wrap};
 
 use super::diagnosis::Diagnosis;
@@ -14,6 +15,8 @@ pub enum Failure {
     Unfinished {
         part: String,
         output: String,
+        /// The command that reproduces the run, if a node ended the program.
+        command: Option<String>,
     },
     Checkpoint(Box<MissedCheckpoint>),
     /// A run of the sweep isn't valid.
@@ -99,8 +102,11 @@ impl Failure {
     /// The lines that follow the headline.
     pub fn details(&self) -> String {
         match self {
-            Failure::Unfinished { output, .. }
-            | Failure::RuleTestsDoNotCompile(output)
+            Failure::Unfinished { output, command, .. } => {
+                let advice = command.as_deref().map(debugging_advice).unwrap_or_default();
+                format!("{}\n{advice}", output.trim())
+            }
+            Failure::RuleTestsDoNotCompile(output)
             | Failure::BrokenRule(output) => format!("{}\n", output.trim_end()),
             Failure::Checkpoint(missed) => missed.details(&Diagnosis::of_outcome(&missed.outcome)),
             // The headline has the error's first line, and the run is too expensive to repeat for the rest.

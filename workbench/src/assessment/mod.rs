@@ -20,6 +20,7 @@ mod swept;
 
 use std::ops::ControlFlow;
 
+use runner::system::fatal_seed;
 use tokio::time::Instant;
 use workbench_make::{Goal, Invocation, Variable, latest_failure};
 use world::error::Error;
@@ -112,13 +113,30 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
             self.progress.doing("all runs are valid; running any rule tests");
             self.run_rule_tests().await?
         };
-        if let (Err(failure), Some(stage)) = (&result, self.requirements.subject.stage()) {
-            match self.explain_command(failure) {
-                Some(command) => latest_failure::remember(&command),
-                None => latest_failure::forget(stage),
-            }
+        if let Err(failure) = &result {
+            self.remember(failure);
         }
         Ok(Assessment { result, swept })
+    }
+
+    /// Records a stage's failure for `make debug`.
+    pub fn remember(&self, failure: &Failure) {
+        let Some(stage) = self.requirements.subject.stage() else { return };
+        let command = match failure {
+            Failure::Unfinished { command, .. } => command.clone(),
+            _ => self.explain_command(failure),
+        };
+        match command {
+            Some(command) => latest_failure::remember(&command),
+            None => latest_failure::forget(stage),
+        }
+    }
+
+    /// The failure of a sweep whose program has exited early with this `output`.
+    pub fn unfinished(&self, part: &str, output: String) -> Failure {
+        let seed = fatal_seed(&output, self.requirements.first_seed());
+        let command = seed.map(|seed| self.reproduce(seed));
+        Failure::Unfinished { part: part.to_owned(), output, command }
     }
 
     async fn run_checkpoints(&self) -> Result<Option<Failure>, Error> {
@@ -138,7 +156,9 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
                 ControlFlow::Break(())
             });
             if let Err(output) = ended.await? {
-                return Ok(Some(Failure::Unfinished { part: title, output }));
+                let command =
+                    fatal_seed(&output, 1).map(|seed| self.reproduce_checkpoint(checkpoint, seed));
+                return Ok(Some(Failure::Unfinished { part: title, output, command }));
             }
             if let Some(outcome) = failing {
                 let missed = MissedCheckpoint { title, checkpoint: checkpoint.clone(), outcome };
@@ -153,14 +173,14 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         // A simulated run is quick, so the first one is reported alone. Real runs are slow, so they all start at once.
         if self.requirements.subject.is_simulated() {
             if let Err(output) = self.sweep_up_to(swept, 1).await? {
-                return Ok(Some(Failure::Unfinished { part: "The simulation".into(), output }));
+                return Ok(Some(self.unfinished("The simulation", output)));
             }
             if swept.failure.is_none() {
                 self.progress.first_seed_is_valid().await?;
             }
         }
         if let Err(output) = self.resume_sweep(swept).await? {
-            return Ok(Some(Failure::Unfinished { part: "The sweep".into(), output }));
+            return Ok(Some(self.unfinished("The sweep", output)));
         }
 
         if let Some(outcome) = &swept.failure {
@@ -263,11 +283,15 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
 
     /// The command that reproduces and explains the run in which a checkpoint was missed.
     pub fn reproduce_miss(&self, missed: &MissedCheckpoint) -> String {
-        let seed = missed.outcome.seed.to_string();
-        if let Some(command) = self.make_command_for(&missed.checkpoint) {
+        self.reproduce_checkpoint(&missed.checkpoint, missed.outcome.seed)
+    }
+
+    fn reproduce_checkpoint(&self, checkpoint: &Checkpoint, seed: u64) -> String {
+        let seed = seed.to_string();
+        if let Some(command) = self.make_command_for(checkpoint) {
             return command.with(Variable::Seed, &seed).to_string();
         }
-        let path = missed.checkpoint.path.display().to_string();
+        let path = checkpoint.path.display().to_string();
         self.tester.test_command(&["--scenario", &path, "--seed", &seed])
     }
 

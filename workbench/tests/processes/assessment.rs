@@ -14,6 +14,7 @@ crate::tests![
     the_commands_agree_on_a_stage_that_fails_only_a_checkpoint,
     the_commands_agree_on_a_stage_that_fails_only_a_rule_test,
     a_recorded_cause_replaces_the_likely_causes,
+    a_stack_overflow_can_be_debugged,
     no_command_says_meets_if_added_flags_turn_checks_off,
     deleting_the_rule_tests_also_turns_off_the_checkpoints,
     a_chapters_watch_command_gives_the_stage_its_challenge,
@@ -167,6 +168,21 @@ fn a_recorded_cause_replaces_the_likely_causes() {
             assert_says(output, cause);
             assert!(!output.contains("Likely"), "{output}");
         }
+    }
+}
+
+fn a_stack_overflow_can_be_debugged() {
+    if runner::system::skip_without_interception() {
+        return;
+    }
+    let in_sweep = Answers::about("uses:recursion", |folder| append(&folder.join("Makefile"), ""));
+    assert_says(&in_sweep.test.stdout, "To debug it: make debug MODULE=my-stage CHALLENGE=small");
+    let record = in_sweep.test.store.with_file_name("target/failures/my-stage");
+    assert_says(&fs::read_to_string(record).expect("a file"), "DRAW=yes SEED=1");
+
+    let in_checkpoint = Answers::about("uses:recursion", add_checkpoint_with_partition);
+    for output in [&in_checkpoint.watch, &in_checkpoint.test.stdout] {
+        assert_says(output, "To debug it: make debug MODULE=my-stage SCENARIO=");
     }
 }
 

@@ -9,6 +9,19 @@ use std::fmt::Arguments;
 use std::io::Write;
 
 const KEPT_BYTES: usize = 1024;
+const BEFORE_SEED: &str = "The seed was ";
+const IN_TRIAL: &str = "This happened in a trial of the server, before the run.";
+
+/// The seed of the run that ended another process, according to that process's stderr.
+///
+/// A trial has no seed. It sends ordinary requests, so the run with `first_seed` probably ends in the same way.
+pub fn fatal_seed(stderr: &str, first_seed: u64) -> Option<u64> {
+    if stderr.contains(IN_TRIAL) {
+        return Some(first_seed);
+    }
+    let (_, rest) = stderr.rsplit_once(BEFORE_SEED)?;
+    rest.split_once('.')?.0.parse().ok()
+}
 
 /// What a simulation is for.
 #[derive(Clone, Copy)]
@@ -53,10 +66,8 @@ impl DiscardedStderr {
         let _ =
             write!(rest, "\nA simulated node {what}, which ends every simulation.\n\nNo verdict. ");
         let _ = match purpose {
-            Purpose::Run(seed) => writeln!(rest, "The seed was {seed}."),
-            Purpose::Trial => {
-                writeln!(rest, "This happened in a trial of the server, before the run.")
-            }
+            Purpose::Run(seed) => writeln!(rest, "{BEFORE_SEED}{seed}."),
+            Purpose::Trial => writeln!(rest, "{IN_TRIAL}"),
         };
         let unused = rest.len();
         self.print();

@@ -60,7 +60,9 @@ impl<O: Observer> Round<'_, O> {
                     timeout(time_left, self.assessor().resume_sweep(&mut swept)).await
                     && let Err(why) = ended?
                 {
-                    return Ok(RoundOutcome::broken("The sweep did not finish.", why));
+                    let failure = self.assessor().unfinished("The sweep", why);
+                    self.assessor().remember(&failure);
+                    return Ok(RoundOutcome::broken(&failure.headline(), failure.details()));
                 }
                 time_left = time_left.saturating_sub(start.elapsed());
             }
