@@ -7,7 +7,7 @@ use std::collections::HashSet;
 use std::hint::black_box;
 use std::process::ExitCode;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
-use std::{fs, io, thread};
+use std::{fmt, fs, io, thread};
 
 use common::{Handler, Node, Result};
 use serde_json::{Value, json};
@@ -19,6 +19,7 @@ crate::tests![
     without_interception_an_invalid_verdict_mentions_the_real_clock,
     an_existing_file_that_a_node_renames_is_kept,
     a_node_that_ends_the_process_is_explained_in_every_command,
+    a_node_that_hangs_while_it_holds_stderr_is_reported,
     the_standard_library_causes_no_warning_in_any_command,
     #[cfg(target_os = "linux")]
     a_failing_verdict_names_only_the_unsimulated_facility_that_was_used,
@@ -53,6 +54,16 @@ impl Drop for LogsWhenDropped {
     }
 }
 
+struct HangsWhenPrinted;
+
+impl fmt::Display for HangsWhenPrinted {
+    fn fmt(&self, _: &mut fmt::Formatter<'_>) -> fmt::Result {
+        loop {
+            thread::park();
+        }
+    }
+}
+
 impl Handler for UsesSystem {
     type Request = Value;
     type Response = Value;
@@ -84,6 +95,7 @@ impl Handler for UsesSystem {
             }
             #[expect(clippy::print_stdout, reason = "this is the mistake under test")]
             "print" => print!("I am {}.", self.node.id()),
+            "hanging-print" => eprintln!("{HangsWhenPrinted}"),
             "files" => {
                 // Ignore errors, because another run may remove these files at any time.
                 let _ = fs::create_dir_all("data/n0").and_then(|()| fs::write("data/n0/new", "0"));
@@ -287,10 +299,16 @@ fn a_node_that_ends_the_process_is_explained_in_every_command() {
             let output = output(&finished);
             assert_eq!(finished.code, code, "{output}");
             assert!(output.contains(cause) && output.contains("The seed was 1."), "{output}");
+            assert_eq!(runner::system::fatal_seed(&finished.stderr, 7), Some(1));
         }
         let trial = output(&using(what, &format!("sweep {IDS} --faults kill")).run());
         assert!(trial.contains(cause) && !trial.contains("The seed was"), "{trial}");
     }
+}
+
+fn a_node_that_hangs_while_it_holds_stderr_is_reported() {
+    let finished = using("hanging-print", "test -w echo --node-count 1 --seed 1").run();
+    finished.fails(255, &["n0", "No verdict. The seed was 1."]);
 }
 
 fn without_interception_an_invalid_verdict_mentions_the_real_clock() {
