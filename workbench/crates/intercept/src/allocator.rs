@@ -10,31 +10,29 @@ use crate::memory;
 #[derive(Debug)]
 pub struct CountingAllocator;
 
+// Don't mark these methods `#[inline]`. In a stage's crate, each access to a thread-local would become two calls.
+//
 // SAFETY: Every call is passed on to mimalloc unchanged. Counting never unwinds, and happens outside of mimalloc, so a
 // growth check may allocate.
 unsafe impl GlobalAlloc for CountingAllocator {
-    #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         memory::add(layout.size());
         // SAFETY: Our caller upholds the same contract.
         unsafe { MiMalloc.alloc(layout) }
     }
 
-    #[inline]
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         memory::add(layout.size());
         // SAFETY: Our caller upholds the same contract.
         unsafe { MiMalloc.alloc_zeroed(layout) }
     }
 
-    #[inline]
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
         memory::subtract(layout.size());
         // SAFETY: Our caller upholds the same contract.
         unsafe { MiMalloc.dealloc(block, layout) }
     }
 
-    #[inline]
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, new_size: usize) -> *mut u8 {
         memory::subtract(layout.size());
         memory::add(new_size);

@@ -18,7 +18,6 @@ thread_local! {
 const CHECK_INTERVAL: isize = 1 << 20;
 
 /// How many bytes this thread holds. During a growth check, that includes the requested allocation.
-#[inline]
 pub fn held() -> u64 {
     HELD.get().max(0) as u64
 }
@@ -39,7 +38,6 @@ pub fn uncounted<T>(work: impl FnOnce() -> T) -> T {
     done
 }
 
-#[inline]
 pub(crate) fn add(bytes: usize) {
     let held = HELD.get().wrapping_add_unsigned(bytes);
     HELD.set(held);
@@ -48,7 +46,6 @@ pub(crate) fn add(bytes: usize) {
     }
 }
 
-#[inline]
 pub(crate) fn subtract(bytes: usize) {
     HELD.set(HELD.get().wrapping_sub_unsigned(bytes));
 }
