@@ -82,9 +82,7 @@ impl Reason for MissingValue {
             paragraph.line(format!("it was never sent to {unsent}"));
         }
         if !maybe_encoded.is_empty() {
-            paragraph.line(format!(
-                "no message to {maybe_encoded} contains it, unless the nodes encode their values"
-            ));
+            paragraph.line(format!("it is not in the last read of {maybe_encoded}"));
         }
         if self.more_lacking > 0 {
             let more = counted(self.more_lacking, "more node");
@@ -118,8 +116,7 @@ impl Reason for MissingValue {
 impl MissingValue {
     /// A clause such as ` and was killed at 2.000 s`, or an empty string if the acknowledging node wasn't killed.
     fn and_was_killed(&self) -> String {
-        let unsent = if self.unsent { ", before it had sent a copy" } else { "" };
-        self.killed.map_or_else(String::new, |time| format!(" and was killed at {time}{unsent}"))
+        self.killed.map_or_else(String::new, |time| format!(" and was killed at {time}"))
     }
 
     /// The time when the first undelivered copy was sent. If there is no such copy, the time of the client's request.
