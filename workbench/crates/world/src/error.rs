@@ -120,12 +120,10 @@ impl fmt::Display for Error {
 }
 
 fn write_storm(f: &mut fmt::Formatter<'_>, what: &str, messages: &[String]) -> fmt::Result {
-    const USUAL_CAUSES: &str = "Does a node forward values that it has already seen, retry without a backoff, or\n\
-        respond to every reply with another request? Maelstrom has no such limit.";
-    let (count, causes) = what.split_once(PARAGRAPH_BREAK).unwrap_or((what, USUAL_CAUSES));
+    let (count, figures) = what.split_once(PARAGRAPH_BREAK).unwrap_or((what, ""));
     write!(f, "a storm of messages: {count}\n\nSome of the messages in flight:")?;
     messages.iter().try_for_each(|message| write!(f, "\n  {message}"))?;
-    write!(f, "\n\n{causes}")
+    write!(f, "\n\n{figures}")
 }
 
 fn write_unexplained_stall(

@@ -37,17 +37,19 @@ pub struct MessageLimits {
     under_way: usize,
     /// Messages that exceeded a limit, to show in the error.
     examples: Vec<String>,
-    /// How many replies were skipped while collecting `examples`.
-    replies: u64,
+    /// How many messages have exceeded a limit, and how many of those were replies.
+    excess: usize,
+    replies: usize,
     describe: Option<Describe>,
 }
 
 impl MessageLimits {
-    const MAX_EXAMPLES: usize = 8;
+    /// The examples are this many requests, and one reply, which may show why the requests are repeated.
+    const EXAMPLE_REQUESTS: usize = 3;
     /// The number of messages between checks of the queue's length. Each check takes a lock, so they must be rare.
     const QUEUE_INTERVAL: u64 = 256;
-    /// Requests show the cause of a storm better than replies do, so `examples` skips up to this many replies.
-    const MAX_SKIPPED_REPLIES: u64 = 1000;
+    /// How many messages are searched for examples.
+    const MAX_EXCESS: usize = 1000;
     /// How many messages it takes to fetch a key from a service via another node: two requests and two replies.
     const FETCH: u64 = 4;
     const MAX_BYTES_IN_FLIGHT: usize = 1024 * 1024 * 1024;
@@ -66,6 +68,7 @@ impl MessageLimits {
             including_queued: 0,
             in_total: 0,
             under_way: 0,
+            excess: 0,
             replies: 0,
             examples: vec![],
             describe: None,
@@ -127,16 +130,20 @@ impl MessageLimits {
         } else {
             return None;
         };
-        if is_reply(envelope.body.get()) && self.replies < MessageLimits::MAX_SKIPPED_REPLIES {
-            self.replies += 1;
-            // Keep one reply, which may show why the requests are repeated.
-            if self.replies > 1 {
-                return None;
-            }
+        let is_reply = is_reply(envelope.body.get());
+        self.excess += 1;
+        self.replies += usize::from(is_reply);
+        let requests = self.excess - self.replies;
+        let is_example = match is_reply {
+            true => self.replies == 1,
+            false => requests <= MessageLimits::EXAMPLE_REQUESTS,
+        };
+        if is_example {
+            self.examples.push(self.example(envelope));
         }
-        self.examples.push(self.example(envelope));
-        let messages = self.examples.clone();
-        (messages.len() == MessageLimits::MAX_EXAMPLES).then_some(Error::Storm { what, messages })
+        let is_done = self.examples.len() > MessageLimits::EXAMPLE_REQUESTS
+            || self.excess >= MessageLimits::MAX_EXCESS;
+        is_done.then(|| Error::Storm { what, messages: self.examples.clone() })
     }
 
     /// Counts a delayed message. Returns an error if too many bytes are in flight.
@@ -195,53 +202,47 @@ mod tests {
                 limits.sent(&message, || 0).is_some()
             });
             message.sent += Duration::from_secs(1);
+            (limits.in_total, limits.excess) = (0, 0);
             limits.examples.clear();
-            limits.in_total = 0;
-            sent
+            sent.map(|sent| sent - MessageLimits::MAX_EXCESS)
         };
-        // The error is returned once eight examples have been collected.
-        assert_eq!(sent_until_storm(&mut limits, Duration::ZERO), Some(100_080 + 8));
-        assert_eq!(sent_until_storm(&mut limits, Duration::from_millis(1)), Some(301_600 + 8));
+        assert_eq!(sent_until_storm(&mut limits, Duration::ZERO), Some(100_080));
+        assert_eq!(sent_until_storm(&mut limits, Duration::from_millis(1)), Some(301_600));
         (0..10_000).for_each(|_| limits.asked(50));
-        assert_eq!(sent_until_storm(&mut limits, Duration::ZERO), Some(4 * 6 * 10_000 + 8));
+        assert_eq!(sent_until_storm(&mut limits, Duration::ZERO), Some(4 * 6 * 10_000));
         let total = 301_600 + 4 * 50 * 10_000;
-        assert_eq!(sent_until_storm(&mut limits, Duration::from_millis(1)), Some(total + 8));
+        assert_eq!(sent_until_storm(&mut limits, Duration::from_millis(1)), Some(total));
     }
 
     #[test]
     fn a_storm_is_reported_as_soon_as_its_messages_are_queued() {
         let (mut limits, message) = (limits(2, 2, 300), envelope(r#"{"type":"ping"}"#));
         let sent = (1..).find(|_| limits.sent(&message, || 100_000).is_some());
-        assert_eq!(sent, Some(MessageLimits::QUEUE_INTERVAL + 7));
+        assert_eq!(
+            sent,
+            Some(MessageLimits::QUEUE_INTERVAL - 1 + MessageLimits::MAX_EXCESS as u64)
+        );
     }
 
     #[test]
-    fn requests_are_preferred_to_replies_as_examples() {
-        let mut limits = limits(2, 2, 300);
+    fn the_examples_are_three_requests_and_a_reply() {
         let request = envelope(r#"{"type":"broadcast"}"#);
         let reply = Envelope { sent: request.sent, ..envelope(r#"{"in_reply_to":1}"#) };
-        // Twenty replies for each request.
-        let more = |_| {
-            (0..20).find_map(|_| limits.sent(&reply, || 0)).or_else(|| limits.sent(&request, || 0))
-        };
-        let error = (0..10_000).find_map(more);
-        let Some(Error::Storm { messages, .. }) = error else { panic!("{error:?}") };
-        let replies = messages.iter().filter(|message| !message.contains("broadcast"));
-        assert_eq!(replies.count(), 1, "{messages:?}");
-        // If there are only replies, they are the examples.
-        for _ in 0..MessageLimits::MAX_SKIPPED_REPLIES {
-            limits.sent(&reply, || 0);
+        for (frequent, rare) in [(&reply, &request), (&request, &reply)] {
+            let mut limits = limits(2, 2, 300);
+            let mut messages = [frequent; 20].into_iter().chain([rare]).cycle();
+            let error = messages.find_map(|message| limits.sent(message, || 0));
+            let Some(Error::Storm { messages, .. }) = error else { panic!("{error:?}") };
+            let requests = messages.iter().filter(|message| message.contains("broadcast"));
+            assert_eq!((requests.count(), messages.len()), (3, 4), "{messages:?}");
         }
-        assert_eq!(limits.replies, MessageLimits::MAX_SKIPPED_REPLIES);
-        limits.examples.clear();
-        assert!((0..MessageLimits::MAX_EXAMPLES).any(|_| limits.sent(&reply, || 0).is_some()));
     }
 
     #[test]
     fn examples_are_shown_as_the_server_describes_them() {
         let mut limits = limits(2, 2, 300).described_by(Some(|_| Some("a heartbeat".into())));
         let message = envelope(r#"{"type":"raft","bytes":"CAgQ"}"#);
-        let error = (0..1000).find_map(|_| limits.sent(&message, || 200_000)).unwrap().to_string();
+        let error = (0..2000).find_map(|_| limits.sent(&message, || 200_000)).unwrap().to_string();
         assert!(error.contains("a heartbeat") && !error.contains("CAgQ"), "{error}");
     }
 

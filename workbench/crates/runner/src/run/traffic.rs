@@ -60,19 +60,14 @@ impl Traffic {
         self.late_replies > self.messages / 3
     }
 
-    /// The likely causes, if this traffic is too much.
-    pub fn causes(&self) -> String {
+    /// The cause that the figures suggest, if this traffic is too much.
+    pub fn cause(&self) -> Option<String> {
         if self.are_most_replies_late() {
-            return format!(
+            return Some(format!(
                 "{} replies arrived after their RPC had given up. Is a timeout shorter than the round trip?",
                 self.late_replies
-            );
+            ));
         }
-        if self.average_bytes() >= LARGE_BYTES {
-            return GROWING_MESSAGES.to_owned();
-        }
-        "Does a node forward values that it has already seen, retry without a backoff or without end, or respond \
-         to every reply with another request?"
-            .to_owned()
+        (self.average_bytes() >= LARGE_BYTES).then(|| GROWING_MESSAGES.to_owned())
     }
 }

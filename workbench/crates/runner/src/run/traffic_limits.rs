@@ -129,8 +129,8 @@ impl TrafficLimits {
     #[cold]
     fn too_much(&self, limit: String) -> Runaway {
         let what = format!("the nodes sent more than {limit} in one simulated second");
-        let details =
-            format!("There were {}. {}", self.second.describe(&self.nodes), self.second.causes());
+        let cause = self.second.cause().unwrap_or_default();
+        let details = format!("There were {}. {cause}", self.second.describe(&self.nodes));
         Runaway::new(Some(&self.nodes[self.second.top_sender()]), what, details)
     }
 }

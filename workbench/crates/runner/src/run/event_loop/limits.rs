@@ -68,7 +68,7 @@ impl EventLoop<'_> {
         );
         let second = &self.traffic_limits.second;
         if second.messages >= MANY_MESSAGES * nodes.count() as u64 {
-            sentences.push(second.causes());
+            sentences.extend(second.cause());
         }
         Runaway { stalled_for: self.pace.limit, ..Runaway::new(busiest, what, sentences.join(" ")) }
     }
@@ -82,15 +82,18 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Ends the run, and adds the figures and likely causes to the `storm`.
+    /// Ends the run, and adds the figures to the `storm`.
     #[cold]
     pub(super) fn fail_for_storm(&mut self, mut storm: Error) {
         if let Error::Storm { what, .. } = &mut storm {
             self.traffic.late_replies = self.watchdog.vitals.late_replies.get();
             let traffic = self.traffic.describe(&self.settings.nodes);
-            let figures = format!("This happened {}. There were {traffic}.", self.when());
-            let causes = format!("{} Maelstrom has no such limit.", self.traffic.causes());
-            *what += &format!("\n\n{}{}", wrap("", "", &figures), wrap("", "", &causes).trim_end());
+            let figures = format!(
+                "This happened {}. There were {traffic}. Maelstrom has no such limit. {}",
+                self.when(),
+                self.traffic.cause().unwrap_or_default()
+            );
+            *what += &format!("\n\n{}", wrap("", "", &figures).trim_end());
         }
         self.failure.get_or_insert(storm);
     }
