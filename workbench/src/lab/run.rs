@@ -182,20 +182,16 @@ fn missing_values(run: &FinishedRun) -> Option<String> {
 fn why(run: &FinishedRun, explanation: &Explanation) -> Vec<LabReason> {
     let paragraphs = explanation.paragraphs(&run.info.partitions).take(EXPLAINED);
     let reason = |(reason, paragraph): (&dyn Any, Paragraph)| {
+        let statement = paragraph.statement().map(str::to_owned);
         let Paragraph { heading, lines, grid, value, .. } = paragraph;
         let (violation, lines) = match reason.downcast_ref().map(ConflictWords::of) {
             Some(conflict) => (Some(conflict.headline), conflict.lines),
-            None => (statement(&heading).map(str::to_owned), lines),
+            None => (statement, lines),
         };
         LabReason { heading, violation, lines, grid: grid.map(|grid| grid.to_string()), value }
     };
     let reasons = explanation.reasons.iter().map(|reason| &**reason as &dyn Any);
     reasons.zip(paragraphs).map(reason).collect()
-}
-
-/// Turns a heading into a sentence about what happened. Returns `None` for a heading like the name of an anomaly.
-fn statement(heading: &str) -> Option<&str> {
-    heading.strip_prefix("Why ").or_else(|| heading.strip_suffix(" (not checked by Maelstrom)"))
 }
 
 fn replies(run: &FinishedRun) -> Vec<LabReply> {

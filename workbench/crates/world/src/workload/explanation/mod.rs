@@ -29,6 +29,8 @@ const MAX_SHOWN: usize = 3;
 /// The maximum number of sentences in a paragraph, excluding outage notes. Extra sentences are cut from the middle.
 const MAX_LINES: usize = 30;
 
+const LEGEND: &str = "(· means nothing, and ! marks the violation)";
+
 /// The explanation of one violation: what happened to a value, an ID, an echo, …
 pub trait Reason: Any + fmt::Debug + Send + Sync {
     /// The kind of violation, as a singular noun: `lost value`.
@@ -325,9 +327,19 @@ impl Paragraph {
         self.lines.push(text);
     }
 
-    pub(super) fn wrapped(&self) -> String {
+    /// The heading as a statement, such as `value 0 was lost`. `None` for a heading like the name of an anomaly.
+    #[doc(hidden)]
+    pub fn statement(&self) -> Option<&str> {
+        let without_note = self.heading.strip_suffix(" (not checked by Maelstrom)");
+        let heading = without_note.unwrap_or(&self.heading);
+        heading.strip_prefix("Why ").or(heading.strip_prefix("How ")).or(without_note)
+    }
+
+    /// The paragraph for a terminal, after an empty line.
+    #[doc(hidden)]
+    pub fn wrapped(&self) -> String {
         let lines = self.lines.iter().map(|line| wrap("  ", "    ", line));
-        let grid = self.grid.iter().map(Grid::to_string).collect::<String>();
+        let grid = self.grid.iter().map(|grid| format!("{grid}{LEGEND}")).collect::<String>();
         let grid = grid.lines().map(|line| format!("    {line}\n"));
         let text = lines.chain(grid).collect::<String>();
         format!("\n{}{text}", wrap("", "  ", &self.heading))

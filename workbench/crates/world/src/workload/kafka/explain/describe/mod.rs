@@ -7,22 +7,22 @@
 mod commit;
 pub mod offsets;
 
+use serde::de::IgnoredAny;
+use serde_json::value::RawValue;
+
 use super::overwrite::Overwrite;
 use super::{Answered, BrokenLog, LogAnswer};
 use crate::compact::SortCompact;
 use crate::json::value::JsonValue;
 use crate::record::history::Value;
 use crate::record::partitions::PartitionRecord;
-use crate::text::{ID, cut, joined, listed, natural_order};
+use crate::text::{ID, cut, joined, natural_order};
 use crate::time::Time;
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::kafka::check::anomaly::noun;
-use crate::workload::kafka::message::{
-    LogMessage, read_committed, read_offset, read_polled, read_sent,
-};
+use crate::workload::kafka::message::{LogMessage, read_offset, read_polled, read_sent};
 
-/// Formats an operation's argument or result. For example, a poll that returned messages 5 and 6 of key 1, at offsets
-/// 0 and 1, becomes `1: 5 at 0, 6 at 1`.
+/// Formats an operation's argument or result. A poll's messages are quoted as the node returned them.
 pub fn value(value: &Value) -> String {
     if let Some(offset) = read_offset(value) {
         return format!("offset {offset}");
@@ -30,19 +30,14 @@ pub fn value(value: &Value) -> String {
     if let Some((key, message)) = read_sent(value) {
         return format!("send {message} to key {}", cut(key, ID));
     }
-    if let Some(committed) = read_committed(value) {
-        let committed = committed.iter().map(|(key, offset)| format!("{key} up to {offset}"));
-        let committed = if committed.len() == 0 { "nothing".to_owned() } else { listed(committed) };
-        return format!("committed: {committed}");
+    if read_polled(value).is_some_and(|logs| logs.iter().all(|(_, entries)| entries.is_empty())) {
+        return "nothing new".to_owned();
     }
-    let Some(polled) = read_polled(value) else { return value.steps() };
-    let logs =
-        polled.into_iter().filter(|(_, entries)| !entries.is_empty()).map(|(key, entries)| {
-            let entries = entries.iter().map(|(offset, message)| format!("{message} at {offset}"));
-            format!("{key}: {}", listed(entries))
-        });
-    let logs: Vec<String> = logs.collect();
-    if logs.is_empty() { "nothing new".to_owned() } else { logs.join("; ") }
+    let json = value.json();
+    match json.as_ref().and_then(JsonValue::parse::<[(IgnoredAny, &RawValue); 1]>) {
+        Some([(_, messages)]) if messages.get().starts_with('{') => messages.to_string(),
+        _ => value.steps(),
+    }
 }
 
 impl Reason for BrokenLog {
