@@ -27,7 +27,7 @@ pub(super) fn manner_of_failure(
         let mut lines = lines.map(|line| line.trim()).filter(|line| !line.is_empty());
         let mut last = lines.next_back().unwrap_or_default();
         // The workbench's own note says how the process of a simulated node ended.
-        if last.starts_with("--- ") {
+        if failure::is_process_note(last) {
             manner += last;
             last = lines.next_back().unwrap_or_default();
         }

@@ -211,7 +211,7 @@ async fn a_step_after_the_heal_leaves_the_heal_where_it_was(browser: &Browser) -
 async fn the_smallest_run_can_be_played_with(browser: &Browser) -> Result<()> {
     let (watch, page) = (Watch::start("broadcast-3b")?, browser.page(View::DESK).await?);
     page.open(&watch.address).await?;
-    shows(&page, "#headline", "not valid; the first is").await?;
+    shows(&page, "#headline", "Smallest run of seed").await?;
     page.click("#play").await?;
     shows(&page, ".lab-status", "Untick a step to see what it does. Guarantee broken.").await?;
     page.click("[aria-label^='Remove cut']").await?;
@@ -424,7 +424,7 @@ async fn play_with(page: &Page, scenario: &str) -> Result<()> {
 async fn a_smallest_run_opens_or_says_how_to_run_it(browser: &Browser) -> Result<()> {
     let (watch, page) = (Watch::start("broadcast-3b")?, browser.page(View::DESK).await?);
     page.open(&watch.address).await?;
-    shows(&page, "#headline", "not valid; the first is").await?;
+    shows(&page, "#headline", "Smallest run of seed").await?;
     page.wait_for("document.querySelector('#doing').textContent === ''").await?;
     page.click("#to-lab").await?;
     shows(&page, ".lab-verdict", "Guarantee holds").await?;

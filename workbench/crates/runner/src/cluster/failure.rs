@@ -44,6 +44,16 @@ pub(crate) fn ended() -> String {
     ENDED.to_owned()
 }
 
+/// The last line in the log of a simulated node whose process has ended by itself.
+pub(crate) fn process_note(how: &str) -> String {
+    format!("--- its process {how} ---")
+}
+
+#[doc(hidden)]
+pub fn is_process_note(line: &str) -> bool {
+    line.strip_prefix("--- its process ").is_some_and(has_ended)
+}
+
 /// Whether the node has ended, as opposed to a failure in which it keeps running.
 pub fn has_ended(what: &str) -> bool {
     [EXITED, KILLED, ENDED].iter().any(|phrase| summary(what).contains(phrase))

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, thread};
 
 use common::Mutex;
-use world::record::activity::without_colours;
+use world::record::activity::{append_continuation, is_continuation, without_colours};
 use world::text::escape_control;
 use world::time::Time;
 
@@ -76,14 +76,24 @@ impl RecentPrints {
         }
     }
 
-    /// Removes and returns the lines, such as `2.392 s  n1 logs: retrying`, oldest first.
+    /// Removes and returns the lines, such as `2.392 s  n1 logs: retrying`, oldest first. A `dbg!` is one line.
     pub fn take_lines(&self) -> Vec<String> {
         let mut ring = self.0.lock();
         let incomplete = usize::from(std::mem::take(&mut ring.has_overflowed));
         let bytes: Vec<u8> = ring.bytes.drain(..).collect();
         let plain = without_colours(&bytes);
         let text = String::from_utf8_lossy(&plain);
-        text.lines().skip(incomplete).map(|line| escape_control(line).to_string()).collect()
+        let mut lines: Vec<String> = vec![];
+        for line in text.lines().skip(incomplete).map(escape_control) {
+            let (origin, printed) = line.split_once(" logs: ").unwrap_or(("", &line));
+            match lines.last_mut() {
+                Some(last) if last.starts_with(origin) && is_continuation(printed) => {
+                    append_continuation(last, printed);
+                }
+                _ => lines.push(line.into_owned()),
+            }
+        }
+        lines
     }
 }
 
@@ -105,6 +115,17 @@ impl Write for Ring {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_lines_of_one_value_are_joined() {
+        let prints = RecentPrints::with_capacity(500);
+        prints.add(None, "n0", b"plan = [\n    1,\n]\n");
+        prints.add(None, "n1", b"  alone\n");
+        assert_eq!(
+            prints.take_lines(),
+            ["      set-up  n0 logs: plan = [ 1, ]", "      set-up  n1 logs:   alone"]
+        );
+    }
 
     #[test]
     fn only_the_last_whole_lines_are_kept() {

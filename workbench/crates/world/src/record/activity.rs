@@ -108,6 +108,18 @@ pub fn without_colours(text: &[u8]) -> Cow<'_, [u8]> {
     Cow::Owned(plain)
 }
 
+/// Whether a line of a log continues the previous one, as in the output of `dbg!` or a failed `assert_eq!`.
+#[doc(hidden)]
+pub fn is_continuation(line: &str) -> bool {
+    line.is_empty() || line.starts_with([' ', '\t', ']', '}', ')'])
+}
+
+/// Appends a [continuation](is_continuation) to the line that it continues.
+#[doc(hidden)]
+pub fn append_continuation(text: &mut String, line: &str) {
+    text.extend(line.split_whitespace().flat_map(|word| [" ", word]));
+}
+
 /// How much text the next activity entry may keep. Early entries keep more text, so that a short run can be shown in
 /// full detail. Later entries keep only an excerpt, to save memory in long runs.
 #[derive(Debug, Clone, Copy)]

@@ -249,7 +249,8 @@ impl Ports {
         }
     }
 
-    fn keep(&self, line: &str) {
+    /// Adds a line to the node's log, but not to its activity. The workbench's own notes go only here.
+    pub(super) fn keep(&self, line: &str) {
         self.wiring.log.keep(line);
         self.wiring.states.with(|log| {
             let plain = without_colours(line.as_bytes());
@@ -263,7 +264,9 @@ impl Ports {
             system::note_problem(problem);
         }
         match Claim::parse(&without_colours(line.as_bytes())) {
-            Ok(None) => self.record(|detail| detail.logged(line.as_bytes())),
+            Ok(None) => {
+                line.split('\n').for_each(|row| self.record(|detail| detail.logged(row.as_bytes())))
+            }
             Ok(Some(claim)) => self.claim(claim),
             Err(reason) => {
                 let (node, mut unread) = (self.wiring.node, self.wiring.unread.lock());
@@ -351,7 +354,7 @@ impl Storage for DiskPort {
             Some(bytes) => ActivityKind::Loaded(detail.value(bytes)),
         });
         if is_torn {
-            self.0.log(TORN_LOAD);
+            self.0.keep(TORN_LOAD);
         }
         Ok(bytes)
     }

@@ -53,8 +53,8 @@ pub enum DirectedRace {
     OneWriter,
     /// Consumers stop at different offsets, and continue after the recovery. Finds logs that can't be read from there.
     LaggingConsumers,
-    /// Requests have legal but unusual values, such as an echo that is not a string, or writes that decrease.
-    /// Finds nodes that rely on the usual ones.
+    /// Requests have legal but unusual values. Finds nodes that rely on the usual ones, for example that an echo is a
+    /// string, or that writes increase.
     UnusualValues,
 }
 

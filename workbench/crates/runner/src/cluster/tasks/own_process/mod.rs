@@ -27,6 +27,7 @@ use self::turns::{NodeAction, Startup, SystemEffects, Turn, packed, unpacked};
 use super::inbox::{Inbox, MAX_INBOX_MESSAGES};
 use super::node_runtime::TICK;
 use super::ports::{DiskPort, Ports, Wiring};
+use crate::cluster::failure;
 use crate::cluster::processes::open_files;
 use crate::cluster::processes::process::describe;
 use crate::cluster::processes::reaper::this_program;
@@ -50,7 +51,7 @@ pub(super) async fn stand_in(inbox: Inbox, ports: Arc<Ports>, restarts: u32, see
         Err(source) => return watchdog.set_cannot_simulate(failed_start(source)),
     };
     let _ = process.take_turns(inbox, &ports, restarts, seed).await;
-    ports.put(Output::Log(format!("--- its process {} ---", process.end())));
+    ports.keep(&failure::process_note(&process.end()));
 }
 
 fn failed_start(mut source: io::Error) -> Error {
