@@ -22,7 +22,8 @@ pub struct Panic {
 impl fmt::Display for Panic {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
         let location = self.location.as_deref().unwrap_or("an unknown place");
-        write!(formatter, "panicked at {location}: {}", self.message)
+        // Indentation shows that further lines belong to the message.
+        write!(formatter, "panicked at {location}: {}", self.message.replace('\n', "\n  "))
     }
 }
 

@@ -1,19 +1,25 @@
 //! Finds panics, exceptions and data races in the nodes' logs. Only the log shows that a background task has died.
 
-use std::io::BufRead;
+use std::io::{BufRead, Read};
+use std::iter;
 
 use common::excerpt;
 use serde_json::Value as Json;
 use world::error::Error;
 use world::names::NodeNames;
-use world::record::activity::{Activity, ActivityKind, END_OF_RUN, without_colours};
-use world::text::counted;
+use world::record::activity::{
+    Activity, ActivityKind, END_OF_RUN, append_continuation, is_continuation, without_colours,
+};
+use world::text::{counted, cut};
 
 use super::data_race::{DATA_RACE, RaceReport};
 use super::last_words::manner_of_failure;
 use crate::store::Store;
 
-const MAX_SEARCHED: u64 = 10_000_000;
+/// A longer line is read as several, so that a log without line ends doesn't have to fit into memory.
+const MAX_LINE_BYTES: u64 = 1_000_000;
+
+const MAX_MESSAGE_CHARS: usize = 600;
 
 /// Describes the first panic or exception in each node's log, and counts any later ones. For example: `n2: a background
 /// task panicked at src/lib.rs:31:18: no luck`.
@@ -30,10 +36,11 @@ pub(crate) fn panics_in_activity(activity: &[Activity], nodes: &NodeNames) -> Ve
     let mut logs = vec![vec![]; nodes.count()];
     for entry in activity {
         if let ActivityKind::Logged(line) = &entry.kind {
-            logs[entry.node].extend(line.split("\\n").map(excerpt));
+            logs[entry.node].push(line.clone());
         }
     }
-    nodes.iter().zip(logs).filter_map(|(node, log)| first_panic(node, log)).collect()
+    let logs = nodes.iter().zip(logs);
+    logs.filter_map(|(node, log)| describe_first(node, &search(log.into_iter()))).collect()
 }
 
 /// The lines that a node logged during the run. Truncates long lines and removes colour codes.
@@ -41,25 +48,43 @@ pub(crate) fn log_lines(log: impl BufRead) -> impl Iterator<Item = String> {
     whole_lines(log).map(excerpt).take_while(|line| line != END_OF_RUN)
 }
 
-fn whole_lines(log: impl BufRead) -> impl Iterator<Item = String> {
-    let lines = log.take(MAX_SEARCHED).split(b'\n').map_while(Result::ok);
-    lines.map(|line| String::from_utf8_lossy(without_colours(&line).trim_ascii_end()).into_owned())
+fn whole_lines(mut log: impl BufRead) -> impl Iterator<Item = String> {
+    iter::from_fn(move || {
+        let mut line = vec![];
+        let length = Read::take(&mut log, MAX_LINE_BYTES).read_until(b'\n', &mut line).ok()?;
+        let plain = without_colours(&line);
+        (length > 0).then(|| String::from_utf8_lossy(plain.trim_ascii_end()).into_owned())
+    })
 }
 
 /// Describes the first panic or exception in one node's log.
 pub(crate) fn first_panic_in(node: &str, log: impl BufRead) -> Option<String> {
-    describe_first(node, panics_in(log).into_iter())
+    describe_first(node, &panics_in(log))
 }
 
 /// The message of each panic or exception in one node's log.
 pub(crate) fn panics_in(log: impl BufRead) -> Vec<String> {
     let mut lines = whole_lines(log);
-    let mut search = PanicSearch::default();
-    let during_run = lines.by_ref().take_while(|line| line != END_OF_RUN);
-    let mut found: Vec<String> = during_run
-        .filter_map(|line| search.read(&excerpt(&line)).or_else(|| exception_in_json(&line)))
-        .collect();
+    let mut found = search(lines.by_ref().take_while(|line| line != END_OF_RUN));
     found.extend(dead_tasks(lines));
+    found
+}
+
+/// A Rust panic's message includes its further lines, such as the values of an `assert_eq!`.
+fn search(lines: impl Iterator<Item = String>) -> Vec<String> {
+    let mut lines = lines.peekable();
+    let mut search = PanicSearch::default();
+    let mut found = vec![];
+    while let Some(line) = lines.next() {
+        let message = search.read(&excerpt(&line)).or_else(|| exception_in_json(&line));
+        let Some(mut message) = message else { continue };
+        if message.contains(" panicked at ") {
+            while let Some(next) = lines.next_if(|next| is_continuation(next)) {
+                append_continuation(&mut message, &excerpt(next));
+            }
+        }
+        found.push(cut(message, MAX_MESSAGE_CHARS));
+    }
     found
 }
 
@@ -113,13 +138,8 @@ fn exception_in_json(line: &str) -> Option<String> {
     texts.clone().find_map(in_trace).or_else(|| texts.find(is_named).map(excerpt))
 }
 
-fn first_panic(node: &str, lines: impl IntoIterator<Item = String>) -> Option<String> {
-    let mut search = PanicSearch::default();
-    describe_first(node, lines.into_iter().filter_map(|line| search.read(&line)))
-}
-
-fn describe_first(node: &str, mut found: impl Iterator<Item = String>) -> Option<String> {
-    let first = found.next()?;
+fn describe_first(node: &str, found: &[String]) -> Option<String> {
+    let (first, others) = found.split_first()?;
     let noun = if first.starts_with(DATA_RACE) {
         "more report"
     } else if first.contains("panic") {
@@ -127,7 +147,7 @@ fn describe_first(node: &str, mut found: impl Iterator<Item = String>) -> Option
     } else {
         "more exception"
     };
-    Some(match found.count() {
+    Some(match others.len() {
         0 if first.contains(" panicked at ") => format!("{node}: {first}"),
         0 => format!("{node}: {first} (in node-logs/{node}.log)"),
         more => format!("{node}: {first} ({}, in node-logs/{node}.log)", counted(more, noun)),
@@ -178,7 +198,7 @@ impl FatalException {
 
 /// Finds panics and exceptions in one node's log, by recognising the stack traces of common languages.
 #[derive(Default)]
-pub(crate) struct PanicSearch {
+struct PanicSearch {
     /// The last unindented line that isn't part of a stack trace. If a stack frame follows, this is the error message.
     previous: Option<String>,
     awaited: Option<Awaited>,
@@ -200,7 +220,7 @@ enum Awaited {
 
 impl PanicSearch {
     /// Reads the next line. Returns the message of the panic or exception that this line completes, if any.
-    pub(crate) fn read(&mut self, line: &str) -> Option<String> {
+    fn read(&mut self, line: &str) -> Option<String> {
         let line = LogLine::new(line);
         if line.text.is_empty() {
             return None;
@@ -356,6 +376,16 @@ mod tests {
         assert_eq!(
             search(uncaught).unwrap(),
             "n0: thread 'main' panicked at src/main.rs:3:5: no luck"
+        );
+    }
+
+    #[test]
+    fn a_panic_keeps_its_whole_message_however_much_was_logged_before() {
+        let state = format!("state: {}\n", "7".repeat(12_000_000));
+        let panic = "a task panicked at a.rs:7:13: failed\n    left: 1\n   right: 2\nnext\n";
+        assert_eq!(
+            search(&(state + panic)).unwrap(),
+            "n0: a task panicked at a.rs:7:13: failed left: 1 right: 2"
         );
     }
 

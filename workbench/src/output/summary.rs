@@ -10,7 +10,7 @@ use world::record::invalid_output::{InvalidOutput, InvalidOutputOf};
 use world::record::journal::MessageCounts;
 use world::record::outages::{Outage, grouped};
 use world::record::partitions::PartitionRecord;
-use world::text::{MAX_LISTED, counted, cut, listed};
+use world::text::{MAX_LISTED, counted, cut, escape_control, listed};
 use world::time::Time;
 use world::workload::Results;
 
@@ -110,16 +110,21 @@ fn has_spread(history: &History, add: &str) -> bool {
 
 /// The summary's rows about panics in the nodes' logs. Empty if there were none.
 pub fn panic_entry(panics: &[String]) -> String {
-    let mut summary = Summary::default();
-    let label = if panics.iter().all(|text| text.contains(DATA_RACE)) {
+    let mut label = if panics.iter().all(|text| text.contains(DATA_RACE)) {
         "Data races"
     } else if panics.iter().all(|text| text.contains("panic")) {
         "Panics"
     } else {
         "Exceptions"
     };
-    summary.list(label, panics, MAX_PANICS, |more| counted(more, "more node"));
-    summary.0.to_string()
+    let mut rows = Rows::default();
+    for panic in panics.iter().take(MAX_PANICS) {
+        rows.add(std::mem::take(&mut label), escape_control(panic));
+    }
+    if let more @ 1.. = panics.len().saturating_sub(MAX_PANICS) {
+        rows.add("", format!("and {}", counted(more, "more node")));
+    }
+    rows.to_string()
 }
 
 /// Whether the run failed with every request timed out, and no node wrote anything, although some were running.
