@@ -2,10 +2,11 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{fs, mem};
 
+use common::Mutex;
 use runner::system::{RecentPrints, test_log_file};
 use world::text::truncate;
 use world::time::Time;
@@ -20,11 +21,11 @@ thread_local! {
 
 /// Clones share the lines, so another thread can show them if a node hangs.
 #[derive(Clone)]
-pub struct Logs(Arc<RecentPrints>);
+pub struct Logs(Arc<Mutex<RecentPrints>>);
 
 impl Logs {
     pub fn new() -> Logs {
-        Logs(Arc::new(RecentPrints::with_capacity(MAX_BYTES)))
+        Logs(Arc::new(Mutex::new(RecentPrints::with_capacity(MAX_BYTES))))
     }
 
     pub fn collect_on_this_thread(self) {
@@ -33,16 +34,16 @@ impl Logs {
 
     /// A paragraph with the last lines, which is empty if there are none. Writes the others to a file.
     pub fn excerpt(&self) -> String {
-        let lines = self.0.take_lines();
+        let lines = self.0.lock().take_lines();
         if lines.is_empty() {
             return String::new();
         }
-        // A test may repeat a step many times, so only the last of a node's identical lines is shown.
+        // A test may repeat a step many times. If there isn't room for all lines, only the last of a node's identical
+        // lines is shown.
         let mut seen = BTreeSet::new();
-        let distinct = lines
-            .iter()
-            .rev()
-            .filter(|line| seen.insert(line.split_once(" s  ").map(|(_, text)| text)));
+        let distinct = lines.iter().rev().filter(|line| {
+            lines.len() <= SHOWN_LINES || seen.insert(line.split_once(" s  ").map(|(_, text)| text))
+        });
         let shown: Vec<&String> = distinct.take(SHOWN_LINES).collect();
 
         let mut text = "Logs of this test, by each node's own clock\n".to_owned();
@@ -60,15 +61,17 @@ impl Logs {
 pub fn add(node: usize, age: Duration, text: &[u8]) {
     OF_THIS_THREAD.with_borrow(|logs| {
         if let Some(Logs(prints)) = logs {
-            prints.add(Some(Time::ZERO + age), &format!("n{node}"), text);
+            prints.lock().add(Some(Time::ZERO + age), &format!("n{node}"), text);
         }
     });
 }
 
-/// Discards what nodes print during `work`, which runs another cluster than the test's own.
+/// Discards what nodes print during `work`, which runs another cluster than the test's own. Until `work` returns, the
+/// logs have only those lines, in case a node hangs.
 pub fn discarding<T>(work: impl FnOnce() -> T) -> T {
-    let logs = OF_THIS_THREAD.take();
+    let Some(Logs(prints)) = OF_THIS_THREAD.with_borrow(Clone::clone) else { return work() };
+    let own = mem::replace(&mut *prints.lock(), RecentPrints::with_capacity(MAX_BYTES));
     let done = work();
-    OF_THIS_THREAD.set(logs);
+    *prints.lock() = own;
     done
 }
