@@ -1,11 +1,13 @@
 //! A test shows what its nodes have printed, even while the harness captures output.
 
+use std::collections::BTreeMap;
 use std::fs;
 
 use common::{Handler, Node, Result};
 use runner::system::skip_without_interception;
 use serde_json::{Value, json};
 use workbench::Stage;
+use workbench::shrink::story;
 
 /// Prints each echo, and gets the reply to "wrong" wrong.
 struct Printing;
@@ -20,7 +22,12 @@ impl Handler for Printing {
 
     async fn handle(&self, request: Value) -> Result<Value> {
         let echo = request["echo"].as_str().unwrap_or_default();
-        eprintln!("got {echo}");
+        match echo {
+            "dashes" => eprintln!("--- got {echo} ---"),
+            "map" => eprintln!("Waiting {{ delays: {:?} }}", BTreeMap::from([("n1", 1)])),
+            "lines" => eprintln!("plan = {:#?}", Vec::from_iter(0..30)),
+            _ => eprintln!("got {echo}"),
+        }
         Ok(json!({"type": "echo_ok", "echo": echo.replace("wrong", "")}))
     }
 }
@@ -45,4 +52,22 @@ fn a_run_shows_the_lines_nearest_its_violation_and_names_a_file_with_all() {
     assert!(!run.contains("90.000 s"), "{run}");
     let file = run.lines().find_map(|line| line.strip_prefix("Logs: 20 of the 90 lines in "));
     assert_eq!(fs::read_to_string(file.expect(&run)).unwrap().lines().count(), 90);
+}
+
+#[test]
+fn every_print_appears_once_and_from_its_start_while_there_is_room() {
+    if skip_without_interception() {
+        return;
+    }
+    let step = |value| format!("{{ at = 0, node = 'n0', op = 'echo', value = '{value}' }}");
+    let steps = ["dashes", "map", "lines", "wrong"].map(step).join(", ");
+    let scenario = format!("workload = 'echo'\nnode-count = 1\nsteps = [{steps}]");
+    let run = Stage::with_flags("mine", "-w echo").scenario::<Printing>(&scenario);
+
+    for text in [run.to_string(), story(&run.whole_window(), &run.recording.history)] {
+        for start in ["--- got dashes ---", "Waiting { delays", "plan = [ 0, 1, 2,", "got wrong"] {
+            assert_eq!(text.matches(&format!("n0 logs: {start}")).count(), 1, "{start}: {text}");
+        }
+        assert_eq!(text.matches(" logs: ").count(), 4, "{text}");
+    }
 }

@@ -57,6 +57,11 @@ impl Symptom {
         let at = completed.unwrap_or(invoked).time;
         Symptom { node: operation.node, invoked: Some(invoked.time), at }
     }
+
+    /// Whether the symptom's node is the sender or the receiver of `message`.
+    pub fn is_at_an_end_of(&self, message: &Message) -> bool {
+        [message.src, message.dest].contains(&Endpoint::Node(self.node))
+    }
 }
 
 /// The parts of a violation that a replay highlights.
@@ -175,6 +180,24 @@ impl FirstViolation {
         [self.start, ends.fold(self.start, Time::max)]
     }
 
+    /// Like [`Self::span`], but until the last read that reveals the violation, such as one that is missing a value.
+    pub fn period(&self, info: &RunInfo, history: &History) -> [Time; 2] {
+        let [start, end] = self.span(info, history);
+        let Evidence { symptoms, final_reads, .. } = self.evidence(info, history);
+        [start, symptoms.iter().chain(&final_reads).map(|read| read.at).fold(end, Time::max)]
+    }
+
+    /// The symptoms, and then the later moments that the explanation relies on, such as the polls that miss a message.
+    pub fn symptoms_and_suspects(&self, info: &RunInfo, history: &History) -> Vec<Symptom> {
+        let mut symptoms = self.symptoms(info, history);
+        let last = symptoms.last().map_or(Time::MAX, |symptom| symptom.at);
+        for (name, time) in self.suspects.iter().filter(|(_, time)| *time > last).take(ENDS) {
+            let at = info.end.min(*time);
+            symptoms.extend(info.nodes.place(name).map(|node| Symptom { node, invoked: None, at }));
+        }
+        symptoms
+    }
+
     /// Returns the given symptoms together with the violation's claims and crash, in time order.
     pub fn symptoms_with(&self, mut operations: Vec<Symptom>) -> Vec<Symptom> {
         let of_event =
@@ -242,15 +265,15 @@ pub(crate) fn leading_messages(
                 (involved.contains(&message.src) || involved.contains(&message.dest))
                     && !chosen.contains(&message.id)
             };
-            let ids: Vec<u64> =
-                instant.iter().filter(is_relevant).map(|message| message.id).collect();
+            let mut relevant: Vec<_> = instant.iter().filter(is_relevant).collect();
+            relevant.sort_compact_by_key(|message| symptom.is_at_an_end_of(message));
             // Take all of this instant's messages or none, because showing only some would mislead. But if that would
-            // leave the symptom without any messages, take as many as fit.
+            // leave the symptom without any messages, take as many as fit, starting with its own node's.
             let capacity = limit - chosen.len();
-            if ids.len() > capacity && chosen.len() > before {
+            if relevant.len() > capacity && chosen.len() > before {
                 break;
             }
-            chosen.extend(ids.into_iter().rev().take(capacity));
+            chosen.extend(relevant.iter().rev().take(capacity).map(|message| message.id));
         }
     }
     chosen

@@ -90,13 +90,13 @@ impl Rejection {
         (CODES.contains(&code) && !reply.duplicate).then_some((code, rejection))
     }
 
-    /// A sentence such as `n0 rejects a message from n1: …`.
+    /// A sentence such as `n0 rejects a message from n1`.
     pub(crate) fn in_present_tense(&self, node: &str) -> String {
         let verb = match self.problem {
             Problem::Rejected => "rejects",
             Problem::Cannot(verb) => &format!("cannot {verb}"),
         };
-        format!("{node} {verb} {}: {}", self.message, self.reason)
+        format!("{node} {verb} {}", self.message)
     }
 
     fn in_past_tense(&self, node: &str) -> String {
@@ -166,8 +166,10 @@ impl Rejections {
             }
             let activity = run.history.activity().unwrap_or_default();
             for activity in activity.iter().filter(|entry| entry.node == index) {
-                if let ActivityKind::Logged(line) = &activity.kind {
-                    found.add_line(node, &excerpt(line));
+                match &activity.kind {
+                    ActivityKind::Logged(line) => found.add_line(node, &excerpt(line)),
+                    ActivityKind::LoadedTorn(_) => found.add_line(node, TORN_LOAD),
+                    _ => {}
                 }
             }
         }

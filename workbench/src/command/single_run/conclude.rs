@@ -82,7 +82,7 @@ fn send_diagnosis(
         return Ok(());
     }
     let mut diagnosis = Diagnosis::of(run, explanation);
-    if let Some(logs) = RunLogs::of(run) {
+    if let Some(logs) = RunLogs::of(run).filter(|_| diagnosis.story.is_empty()) {
         diagnosis.logs = logs.excerpt(explanation, MAX_LOG_LINES, &store.shown().join(LOGS));
     }
     console::print(&Update::Diagnosed(diagnosis).line())

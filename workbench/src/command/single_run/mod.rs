@@ -263,7 +263,7 @@ impl EndedRun {
         {
             outcome = account_for(delay, watchdog.busy_waiting().as_deref(), &mut run);
         }
-        run.info.panics = panics(store, &options.nodes);
+        run.info.panics = console.patiently("reading the logs", || panics(store, &options.nodes));
         if let Err(error) = outcome {
             return self.conclude_without_verdict(&run, &error);
         }
@@ -277,8 +277,10 @@ impl EndedRun {
     /// Shows what the nodes of a failing run have printed, unless the user has seen that, or will see it in `watch`.
     fn print_logs(&self, run: &FinishedRun) {
         const MAX_LINES: usize = 10;
+        let is_in_smallest_story = self.options.reproduced_by.is_some() && run.results.is_some();
         if run.info.outcome == RunOutcome::Valid
             || self.options.log_stderr
+            || is_in_smallest_story
             || updates::are_requested()
         {
             return;

@@ -1,5 +1,6 @@
 //! Assembles a *story*: a run's events as lines of text. Uses the most detailed style that fits the line limit.
 
+use std::collections::BTreeSet;
 use std::io;
 
 use world::checker::{Finding, Verdict};
@@ -24,9 +25,10 @@ use super::final_requests::OmittedFinals;
 use super::fold::{FoldRules, Folding};
 use super::interruptions::Interruptions;
 use super::line::{Importance, Line, Rank, Style, row};
-use super::messages::{self, MAX_MESSAGES, NO_MESSAGES};
+use super::logs::{self, LogEntry, PIPE_DELAY};
+use super::messages::{self, MAX_MESSAGES};
 use super::period::ShownPeriod;
-use super::{claims, exchanges, logs, operations, overload, reconfigurations};
+use super::{claims, exchanges, operations, overload, reconfigurations};
 use crate::options::plan_source::PlanSource;
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::report::causality::CausalPast;
@@ -40,8 +42,8 @@ const MAX_LINES: usize = 40;
 /// higher than `MAX_LINES`, because a single leader election takes several events.
 const MAX_FOLDED_LINES: usize = 60;
 
-/// How many messages an abridged story keeps before a *symptom*, which is an event that reveals the violation. It also
-/// limits the number of such symptoms.
+/// How many of its node's messages an abridged story keeps before a *symptom*, which is an event that reveals the
+/// violation. It also limits the number of such symptoms.
 const ESSENTIAL_MESSAGES: usize = 3;
 
 /// Descriptions of crashes and faults are truncated to this length, because a partition can list very many nodes.
@@ -58,8 +60,8 @@ struct Source<'a> {
     /// Whether a read was missing a value. If so, the cause is an undelivered message, which may be much older than the
     /// read. So the messages just before the read aren't highlighted.
     is_about_value: bool,
-    /// Whether the symptoms are writes, whose effect only the final reads show.
-    is_revealed_later: bool,
+    /// When the run went wrong.
+    violation_period: [Time; 2],
     /// The events that can have led to the symptoms. `None` if any event may matter.
     past: Option<CausalPast>,
     /// The keys of the transactions that are part of the violation.
@@ -80,57 +82,13 @@ struct Draft {
     max_lines: usize,
 }
 
-/// On a screen, at most this many events follow the violation.
-const MAX_LATER_EVENTS: usize = 5;
-
-const NO_DISK: &str = "and no node uses its disk";
-
-pub(crate) struct Story {
-    events: String,
-    /// The events after the violation, if they would push it off a screen.
-    aftermath: String,
-    /// Notes that start with `and`, about events that have no line or never happened.
-    remarks: Vec<String>,
-}
-
-impl Story {
-    pub fn text(self) -> String {
-        let remarks: String = self.remarks.iter().map(|text| row("", text)).collect();
-        self.events + &self.aftermath + &remarks
-    }
-
-    /// The story for a screen that shows only its end. What never happened is a clue, so that remark stays there.
-    pub fn with_omissions_first(self) -> String {
-        let mut before = String::new();
-        let mut after = String::new();
-        if !self.aftermath.is_empty() {
-            before += &row("", "not shown: the events after the violation");
-        }
-        for remark in &self.remarks {
-            match remark.as_str() {
-                NO_MESSAGES | NO_DISK => after += &row("", remark),
-                _ => {
-                    before += &row("", &format!("not shown: {}", remark.trim_start_matches("and ")))
-                }
-            }
-        }
-        before + &self.events + &after
-    }
-}
-
-/// Tells the story of a run: a line for each event, in time order.
+/// Tells the story of a run: a line for each event, in time order. Remarks on events that have no line follow.
 pub fn story(message_window: &MessageWindow, history: &History) -> String {
-    tell(message_window, history).text()
-}
-
-pub(super) fn tell(message_window: &MessageWindow, history: &History) -> Story {
     let info = &message_window.info;
     let source = Source::new(message_window, history);
     let Draft { lines, mut remarks, max_lines } = source.best_draft();
     let parts = abridge(&lines, max_lines, |line| line.importance >= Importance::Notable);
     let parts = restore(parts, &lines, |line| line.importance == Importance::Essential);
-    let (events, aftermath) =
-        parts.split_at(source.start_of_aftermath(&parts).unwrap_or(parts.len()));
 
     let has_kills = (0..info.nodes.count()).any(|node| info.kills(node).next().is_some());
     let may_use_disk = |entry: &Activity| uses_disk(entry) || entry.kind == ActivityKind::Truncated;
@@ -140,17 +98,13 @@ pub(super) fn tell(message_window: &MessageWindow, history: &History) -> Story {
             .activity()
             .is_some_and(|all| observes_disks(all) && !all.iter().any(may_use_disk));
     if has_no_disk {
-        remarks.push(NO_DISK.to_owned());
+        remarks.push("and no node uses its disk".to_owned());
     }
-    Story { events: rows(events), aftermath: rows(aftermath), remarks }
-}
-
-fn rows(parts: &[Part<Line>]) -> String {
-    let rows = parts.iter().map(|part| match part {
+    let events = parts.iter().map(|part| match part {
         Part::Line(line) => line.rows(),
         Part::Gap(count) => row("", &format!("… {}", counted(*count, "more event"))),
     });
-    rows.collect()
+    events.chain(remarks.iter().map(|remark| row("", remark))).collect()
 }
 
 /// Checks an invalid run again, to recover its results. The lenient rules for scripted runs are tried first. If they
@@ -205,14 +159,13 @@ impl<'a> Source<'a> {
         let mut failing = vec![];
         let mut symptoms = vec![];
         let mut is_about_value = false;
-        let mut is_revealed_later = false;
+        let mut violation_period = [info.end; 2];
         let mut period = None;
         if let Some(violation) = &violation {
             let operations = violation.operations(info, history);
             failing = operations.iter().map(|(_, invoked, _)| invoked.index).collect();
-            symptoms = violation.symptoms(info, history);
-            // Everything up to the reads that reveal a divergence may explain it.
-            is_revealed_later = !violation.evidence(info, history).final_reads.is_empty();
+            symptoms = violation.symptoms_and_suspects(info, history);
+            violation_period = violation.period(info, history);
             is_about_value = matches!(violation.focus.messages, FocusMessages::Value(_));
             period = finding
                 .and_then(|finding| ShownPeriod::of(finding, violation.start, &symptoms, history));
@@ -242,7 +195,7 @@ impl<'a> Source<'a> {
             failing,
             symptoms,
             is_about_value,
-            is_revealed_later,
+            violation_period,
             past,
             txn_keys,
             interruptions: Interruptions::of(violation.as_ref(), info, history),
@@ -250,17 +203,6 @@ impl<'a> Source<'a> {
             omitted_finals,
             omitted_load,
         }
-    }
-
-    /// The index of the first part after the violation. `None` if only a few follow, or if any event may matter.
-    fn start_of_aftermath(&self, parts: &[Part<Line>]) -> Option<usize> {
-        self.past.as_ref().filter(|_| !self.is_revealed_later)?;
-        let end = self.symptoms.iter().map(|symptom| symptom.at).max()?;
-        let start = 1 + parts.iter().rposition(|part| match part {
-            Part::Line(line) => line.time <= end || line.importance == Importance::Essential,
-            Part::Gap(_) => false,
-        })?;
-        (parts.len() - start > MAX_LATER_EVENTS).then_some(start)
     }
 
     fn shows(&self, time: Time) -> bool {
@@ -294,7 +236,7 @@ impl<'a> Source<'a> {
 
     /// Builds a draft in `style`. If `detail` is set, it filters the calls to services.
     fn draft(&self, style: Style, detail: Option<CallDetail>) -> Draft {
-        let Source { message_window, history, failing, symptoms, .. } = self;
+        let Source { message_window, history, failing, .. } = self;
         let info = &message_window.info;
         // A folded story has many events and may be abridged. Mark its operations as notable, so that they are kept.
         let (folding, end, max_lines, importance) = match style {
@@ -325,15 +267,13 @@ impl<'a> Source<'a> {
         let boundaries: Vec<Time> = lines.iter().map(|line| line.time).collect();
         let exact = FoldRules::new(Folding::Identical, boundaries.clone());
         let rules = FoldRules::new(folding, boundaries);
-        lines.extend(messages::rejections(&self.messages, &info.nodes, style, &exact));
         let (messages, omitted_messages) = self.message_lines(style, detail, end, &rules);
         lines.extend(messages);
         lines.extend(messages::restarts(message_window));
 
         let all = history.activity().unwrap_or_default().iter();
-        let all: &[Activity] =
-            &all.filter(|entry| self.shows(entry.time)).cloned().collect::<Vec<_>>();
-        let activity = &all[..all.partition_point(|entry| entry.time <= end)];
+        let is_shown = |entry: &&Activity| self.shows(entry.time) && entry.time <= end;
+        let activity: &[Activity] = &all.filter(is_shown).cloned().collect::<Vec<_>>();
         let position = activity::positions(message_window);
         let is_about_disks = self.period.as_ref().is_some_and(|period| period.is_about_disks);
         let disk_style = if is_about_disks { Style::Plain } else { style };
@@ -345,10 +285,13 @@ impl<'a> Source<'a> {
         later.extend(crash_line(info));
         // Log lines must not crowd out messages, so they get only the remaining space, or a small minimum.
         let remaining = max_lines.saturating_sub(lines.len() + later.len());
-        let (logs, omitted_logs) =
-            logs::lines(all, end, &rules, remaining, symptoms, &info.nodes, &position);
+        let (logs, omitted_logs) = self.log_entries(end, &rules, remaining);
         let max_lines = max_lines + logs.len();
-        lines.extend(logs.into_iter().chain(later));
+        for entry in logs {
+            let position = position(entry.activity);
+            lines.push(logs::line(entry, &info.nodes, position));
+        }
+        lines.extend(later);
         // The sort is stable, so lines of equal rank keep the order above.
         lines.sort_compact_by_key(|line| (line.time, line.rank));
         let omitted_finals = self.omitted_finals.as_ref().map(OmittedFinals::remark);
@@ -361,6 +304,22 @@ impl<'a> Source<'a> {
         Draft { lines, remarks, max_lines }
     }
 
+    /// The nodes' log entries until `end`, and a remark about all the others.
+    fn log_entries(
+        &self,
+        end: Time,
+        rules: &FoldRules,
+        room: usize,
+    ) -> (Vec<LogEntry<'a>>, Option<String>) {
+        let mut entries = logs::log_entries(self.history.activity().unwrap_or_default());
+        let all = entries.len();
+        entries.retain(|entry| self.shows(entry.time()) && entry.time() <= end + PIPE_DELAY);
+        let shown = logs::for_story(entries, rules, room, self.violation_period);
+        let omitted = all - shown.iter().map(LogEntry::count).sum::<usize>();
+        let remark = format!("and {} in node-logs/", counted(omitted, "other log line"));
+        (shown, (omitted > 0).then_some(remark))
+    }
+
     /// The lines for the messages until `end`, and a remark about the messages that have no line.
     fn message_lines(
         &self,
@@ -370,13 +329,9 @@ impl<'a> Source<'a> {
         rules: &FoldRules,
     ) -> (Vec<Line>, Option<String>) {
         let (all, window) = (&self.messages, self.message_window);
-        // Highlight the messages that led to each symptom. If all messages before the final phase are listed anyway,
-        // skip the symptoms that are operations.
-        let is_listed = messages::listed_until(all, self.history).is_some();
-        let mut symptoms = if self.is_about_value { vec![] } else { self.symptoms.clone() };
-        symptoms.retain(|symptom| !is_listed || symptom.invoked.is_none());
+        let symptoms = if self.is_about_value { &[][..] } else { &self.symptoms };
         let (mut lines, remark) = if style == Style::Plain {
-            let leading = leading_messages(all, &symptoms, MAX_MESSAGES);
+            let leading = leading_messages(all, symptoms, MAX_MESSAGES);
             messages::lines(all, window, self.history, &leading)
         } else {
             let mut causes = all.clone();
@@ -403,10 +358,12 @@ impl<'a> Source<'a> {
             (lines, remarks.reduce(|calls, later| format!("{calls}, {later}")))
         };
         for symptom in symptoms.iter().rev().take(ESSENTIAL_MESSAGES) {
-            let earlier = lines.iter_mut().rev().filter(|line| line.time <= symptom.at);
-            earlier
-                .take(ESSENTIAL_MESSAGES)
-                .for_each(|line| line.importance = Importance::Essential);
+            let own = all.iter().filter(|message| symptom.is_at_an_end_of(message));
+            let own: BTreeSet<Rank> = own.map(|message| Rank::Message(message.id)).collect();
+            let is_own = |line: &&mut Line| line.time <= symptom.at && own.contains(&line.rank);
+            for line in lines.iter_mut().rev().filter(is_own).take(ESSENTIAL_MESSAGES) {
+                line.importance = Importance::Essential;
+            }
         }
         (lines, remark)
     }

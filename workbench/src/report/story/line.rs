@@ -8,9 +8,6 @@ use world::time::Time;
 use super::fold::{FoldRules, Folding, Repeats};
 use crate::report::handling::HandlingOrder;
 
-/// How many characters of text fit into a row, next to the time.
-const MAX_CHARS: usize = 66;
-
 /// A story's level of detail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Style {
@@ -95,8 +92,5 @@ pub fn row(time: &str, text: &str) -> String {
 
 fn indented_row(time: &str, indent: &str, text: &str) -> String {
     let start = format!("{time:>12}  {indent}");
-    match indent.len() + text.chars().count() > MAX_CHARS + 1 {
-        true => wrap(&start, &" ".repeat(start.len() + 2), text),
-        false => format!("{start}{text}\n"),
-    }
+    wrap(&start, &" ".repeat(start.len() + 2), text)
 }

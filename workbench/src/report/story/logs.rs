@@ -1,68 +1,111 @@
-//! Selects log lines for a story (the list of a run's events). Prefers the lines that are nearest to the violation.
+//! What the nodes have logged or printed, and the one rule that chooses among it if there isn't room for everything.
+//!
+//! An *entry* is a line with its continuations, so a `dbg!` of twenty lines is one entry. The entries that are nearest to
+//! the violation are shown. Many libraries log every message, which a story shows anyway, so such entries come last.
 
+use std::cmp::Reverse;
 use std::time::Duration;
 
-use world::compact::SortCompact;
+use world::compact::{IndexMap, SortCompact};
 use world::names::NodeNames;
-use world::record::activity::Activity;
-use world::text::counted;
+use world::record::activity::{Activity, ActivityKind, append_continuation, is_continuation};
 use world::time::Time;
 
-use super::activity::log_line;
-use super::fold::FoldRules;
-use super::line::{Line, Rank};
+use super::activity::describe_error;
+use super::fold::{FoldRules, Repeats};
+use super::line::{Line, Rank, is_later};
 use super::quote::Quoter;
-use crate::report::violation::Symptom;
 
-/// How many log lines are shown even if the story is full.
-const MIN_LINES: usize = 12;
+/// How many entries a story has room for, even if it is full.
+const MIN_ENTRIES: usize = 12;
 
-/// A log line is still included if it arrives at most this long after the story's end. Stderr and stdout are separate
+/// An entry is still included if it arrives at most this long after the story's end. Stderr and stdout are separate
 /// pipes, so a line that a process logged just before a reply may be read slightly after the reply.
-const PIPE_DELAY: Duration = Duration::from_millis(5);
+pub const PIPE_DELAY: Duration = Duration::from_millis(5);
 
-/// Returns the most relevant log lines up to the story's `end`, and a note that says how many lines were omitted.
-/// Repeats are merged into one line. The callback `position` gives each line a time and a rank, which together decide
-/// its order in the story.
-pub fn lines(
-    activity: &[Activity],
-    end: Time,
-    rules: &FoldRules,
-    max_lines: usize,
-    symptoms: &[Symptom],
-    nodes: &NodeNames,
-    position: impl Fn(&Activity) -> (Time, Rank),
-) -> (Vec<Line>, Option<String>) {
-    let entries = activity.iter().filter(|entry| entry.time <= end + PIPE_DELAY);
-    let entries: Vec<_> = entries.filter_map(|entry| Some((entry, log_line(entry)?))).collect();
-    let folded = rules.fold(entries, |&(entry, text)| {
-        ((entry.node, entry.incarnation), entry.time, text.to_owned())
+pub(crate) struct LogEntry<'a> {
+    /// The entry's first line.
+    pub activity: &'a Activity,
+    pub text: String,
+    repeats: Repeats,
+}
+
+/// The nodes' entries, except panics and rejected messages, which have rows of their own.
+pub(crate) fn log_entries(all: &[Activity]) -> Vec<LogEntry<'_>> {
+    let mut entries: Vec<LogEntry> = vec![];
+    let mut latest_by_node = IndexMap::default();
+    for activity in all {
+        let ActivityKind::Logged(line) = &activity.kind else { continue };
+        match latest_by_node.get(&activity.node).map(|&index: &usize| &mut entries[index]) {
+            Some(latest) if is_continuation(line) && !is_later(activity.time, latest.time()) => {
+                append_continuation(&mut latest.text, line);
+            }
+            _ if line.is_empty() => {}
+            _ => {
+                latest_by_node.insert(activity.node, entries.len());
+                entries.push(LogEntry {
+                    activity,
+                    text: line.clone(),
+                    repeats: Repeats::default(),
+                });
+            }
+        }
+    }
+    entries.retain(|entry| describe_error(entry.activity, "").is_none());
+    entries
+}
+
+impl LogEntry<'_> {
+    pub fn time(&self) -> Time {
+        self.activity.time
+    }
+
+    /// How many entries this one stands for.
+    pub(super) fn count(&self) -> usize {
+        1 + self.repeats.count
+    }
+}
+
+/// Keeps at most `max` entries, and shortens their texts. `violation` is the period in which the run went wrong.
+pub(crate) fn choose(entries: Vec<LogEntry>, max: usize, violation: [Time; 2]) -> Vec<LogEntry> {
+    let [start, end] = violation;
+    let mut ranked: Vec<_> = entries.into_iter().enumerate().collect();
+    ranked.sort_compact_by_key(|(index, entry)| {
+        let distance = start.since(entry.time()).max(entry.time().since(end));
+        (is_message(&entry.text), distance, Reverse(*index))
     });
-    let distance = |time: Time| {
-        let to = |symptom: &Symptom| {
-            time.since(symptom.at).max(symptom.invoked.unwrap_or(symptom.at).since(time))
-        };
-        symptoms.iter().map(to).min()
+    ranked.truncate(max);
+    ranked.sort_compact_by_key(|(index, _)| *index);
+
+    let quoter = Quoter::new(ranked.iter().map(|(_, entry)| &entry.text));
+    let shortened = |(_, entry): (_, _)| {
+        let LogEntry { activity, text, repeats } = entry;
+        LogEntry { activity, text: quoter.quote(&text), repeats }
     };
-    // Many libraries log every message. Such lines have the lowest priority, as the story shows messages anyway.
-    let mut entries: Vec<_> = folded.into_iter().enumerate().collect();
-    entries.sort_compact_by_key(|(_, ((entry, text), _))| (is_message(text), distance(entry.time)));
-    let original = entries.partition_point(|(_, ((_, text), _))| !is_message(text));
-    let kept = original.min(max_lines).max(MIN_LINES).min(entries.len());
-    let omitted: usize = entries.drain(kept..).map(|(_, (_, repeats))| 1 + repeats.count).sum();
-    entries.sort_compact_by_key(|(index, _)| *index);
-    let quoter = Quoter::new(entries.iter().map(|(_, ((_, text), _))| text));
-    let lines = entries.into_iter().map(|(_, ((entry, text), repeats))| {
-        let (time, rank) = position(entry);
-        let text = format!("{} logs: {}", &nodes[entry.node], quoter.quote(text));
-        Line { repeats, ..Line::new(time, rank, text) }
+    ranked.into_iter().map(shortened).collect()
+}
+
+/// The entries for a story that has `room` for so many more lines. Repeats are merged.
+pub(super) fn for_story<'a>(
+    entries: Vec<LogEntry<'a>>,
+    rules: &FoldRules,
+    room: usize,
+    violation: [Time; 2],
+) -> Vec<LogEntry<'a>> {
+    let folded = rules.fold(entries, |LogEntry { activity, text, .. }| {
+        ((activity.node, activity.incarnation), activity.time, text.clone())
     });
-    let remark = format!("and {} in node-logs/", counted(omitted, "other log line"));
-    (lines.collect(), (omitted > 0).then_some(remark))
+    let folded = folded.into_iter().map(|(entry, repeats)| LogEntry { repeats, ..entry });
+    choose(folded.collect(), room.max(MIN_ENTRIES), violation)
+}
+
+pub(super) fn line(entry: LogEntry, nodes: &NodeNames, (time, rank): (Time, Rank)) -> Line {
+    let text = format!("{} logs: {}", &nodes[entry.activity.node], entry.text);
+    Line { repeats: entry.repeats, ..Line::new(time, rank, text) }
 }
 
 /// Whether a log line quotes a message: as JSON, as JSON inside a string, or as Python or Go prints it.
-pub fn is_message(text: &str) -> bool {
+fn is_message(text: &str) -> bool {
     let has_field = |field| {
         text.split(field).skip(1).any(|rest| rest.trim_start_matches('\\').starts_with(['"', '\'']))
     };
@@ -72,8 +115,8 @@ pub fn is_message(text: &str) -> bool {
             .any(has_field);
     // Maelstrom's Go library prints `{n1 n0 {"type":"gossip"}}`, and such a message may have no ID.
     let addresses = text.split_once(" {\"").and_then(|(start, _)| start.rsplit_once('{'));
-    has_quoted_field
-        || addresses.is_some_and(|(_, names)| names.split(' ').count() == 2 && !names.contains('"'))
+    let are_names = |names: &str| names.split(' ').count() == 2 && !names.contains(['"', ':']);
+    has_quoted_field || addresses.is_some_and(|(_, names)| are_names(names))
 }
 
 #[cfg(test)]
@@ -91,7 +134,11 @@ mod tests {
         ] {
             assert!(is_message(line), "{line}");
         }
-        for line in ["no callback for msg_id 3", r#"state {"type": {"leader": 2}}"#] {
+        for line in [
+            "no callback for msg_id 3",
+            r#"state {"type": {"leader": 2}}"#,
+            r#"Waiting { delays: {"n1": 64s} }"#,
+        ] {
             assert!(!is_message(line), "{line}");
         }
     }

@@ -24,7 +24,7 @@ mod final_requests;
 mod fold;
 mod interruptions;
 mod line;
-mod logs;
+pub(crate) mod logs;
 mod messages;
 mod operations;
 mod overload;
@@ -33,8 +33,7 @@ mod quote;
 mod reconfigurations;
 mod stored;
 
-pub(crate) use activity::{disk_notes, log_line};
+pub(crate) use activity::disk_notes;
 pub use draft::story;
 pub(crate) use interruptions::Interruptions;
-pub(crate) use logs::is_message;
 pub(crate) use stored::{is_small, store_story, story_of};

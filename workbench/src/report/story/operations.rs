@@ -10,6 +10,7 @@ use world::record::liveness::probes;
 use world::record::serving;
 use world::text::{counted, cut};
 use world::time::Time;
+use world::workload::WorkloadKind;
 
 use super::attempts;
 use super::line::{Importance, Line, Rank, is_later};
@@ -56,13 +57,15 @@ pub fn lines(
 /// An operation of the history, with the message that started it.
 struct SentOperation<'a> {
     node: &'a str,
+    /// The type of the operation's request.
+    name: &'a str,
     invoked: &'a Event,
     completed: Option<&'a Event>,
     /// The operation's first request, if the window has it.
     request: Option<&'a Message>,
 }
 
-/// Finds the first request of each operation.
+/// Finds the first request of each operation. Omits the operations that no node sees.
 fn with_requests<'a>(history: &'a History, window: &'a MessageWindow) -> Vec<SentOperation<'a>> {
     let mut requests = Requests::default();
     for message in window.messages.iter().filter(|message| message.src.is_client()) {
@@ -72,8 +75,14 @@ fn with_requests<'a>(history: &'a History, window: &'a MessageWindow) -> Vec<Sen
     let mut operations = vec![];
     for (operation, invoked, completed) in history.pairs() {
         let node = &window.info.nodes[operation.node];
-        let request = take_request(&mut requests, operation.node, invoked);
-        operations.push(SentOperation { node, invoked, completed, request });
+        let is_log = window.info.workload == WorkloadKind::Kafka;
+        let name =
+            if is_log && invoked.f == "assign" { "list_committed_offsets" } else { invoked.f };
+        let request = take_request(&mut requests, operation.node, invoked.time, name);
+        // A consumer may crash, or choose its keys, without sending anything.
+        if request.is_some() || !(is_log && matches!(invoked.f, "assign" | "crash")) {
+            operations.push(SentOperation { node, name, invoked, completed, request });
+        }
     }
     operations
 }
@@ -135,7 +144,7 @@ impl<'a> Narrator<'a> {
 
     /// What the client asked for, as in `broadcast 7`.
     fn request(&self, operation: &SentOperation) -> String {
-        let name = operation.invoked.f;
+        let name = operation.name;
         let mut request = self.value(operation.invoked);
         if !request.starts_with(name) {
             request = format!("{name} {request}");
@@ -158,7 +167,6 @@ impl<'a> Narrator<'a> {
         match operation.completed {
             None => "no reply before the run ends".into(),
             Some(Event { failure: Some(failure), kind, .. }) => describe(failure, *kind, invoked.f),
-            Some(Event { kind: Kind::Info, .. }) => "the client crashes and restarts".into(),
             // Shorten a reply that only echoes the request. But show a `null`, because it means a read found nothing.
             Some(event) if event.value == invoked.value && !request.contains("null") => "ok".into(),
             Some(event) => self.value(event),
@@ -298,8 +306,9 @@ impl MergedLines {
 /// Describes why the operation `f` failed, and whether it may still have taken effect.
 fn describe(failure: &Failure, kind: Kind, f: &str) -> String {
     let effect = match (failure, kind) {
-        // A read has no effect anyway, so "not applied" would add nothing.
-        _ if failure.is_definite() && f != "read" => ", so not applied",
+        // A read has no effect anyway.
+        _ if f == "read" => "",
+        _ if failure.is_definite() => ", so not applied",
         (Failure::Reply { .. }, Kind::Info) => ", possibly applied",
         _ => "",
     };
@@ -314,9 +323,10 @@ type Requests<'a> = IndexMap<(Time, Endpoint), Vec<&'a Message>>;
 fn take_request<'a>(
     requests: &mut Requests<'a>,
     node: usize,
-    invoked: &Event,
+    time: Time,
+    name: &str,
 ) -> Option<&'a Message> {
-    let sent_then = requests.get_mut(&(invoked.time, Endpoint::Node(node)))?;
-    let index = sent_then.iter().position(|message| is_request(message, invoked.f))?;
+    let sent_then = requests.get_mut(&(time, Endpoint::Node(node)))?;
+    let index = sent_then.iter().position(|message| is_request(message, name))?;
     Some(sent_then.remove(index))
 }

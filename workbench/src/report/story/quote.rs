@@ -19,7 +19,7 @@ use world::text::cut;
 const MAX_VALUE_CHARS: usize = 60;
 
 /// The length limit for text that isn't JSON, such as a log line.
-const MAX_TEXT_CHARS: usize = 160;
+const MAX_TEXT_CHARS: usize = 300;
 
 /// The maximum length of a value after shortening. Anything beyond it is cut off, whatever the value's structure.
 const MAX_QUOTE_CHARS: usize = 1_000;

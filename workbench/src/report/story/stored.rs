@@ -7,7 +7,7 @@ use world::error::Error;
 use world::json::file::read_text;
 use world::time::Time;
 
-use super::draft::{Story, tell};
+use super::draft::story;
 use crate::output::run_info::RunOutcome;
 use crate::report::message_window::{MessageWindow, Window};
 use crate::report::violation::crash;
@@ -32,7 +32,7 @@ pub(crate) fn store_story(run: &FinishedRun, store: &Store) -> Result<Option<Str
     if store.has(STORY) {
         return store.read(STORY, read_text).map(Some);
     }
-    let story = story_of(run)?.text();
+    let story = story_of(run)?;
     store.write(STORY, |file| file.write_all(story.as_bytes()))?;
     Ok(Some(story))
 }
@@ -44,7 +44,7 @@ pub(crate) fn is_small(run: &FinishedRun) -> bool {
 }
 
 /// The story of a whole run. Fails if its journal cannot be read.
-pub(crate) fn story_of(run: &FinishedRun) -> Result<Story, Error> {
+pub(crate) fn story_of(run: &FinishedRun) -> Result<String, Error> {
     let whole = Window { from: Time::ZERO, to: Time::MAX };
-    Ok(tell(&MessageWindow::of(run, whole, usize::MAX)?, &run.history))
+    Ok(story(&MessageWindow::of(run, whole, usize::MAX)?, &run.history))
 }
