@@ -62,7 +62,6 @@ impl Case {
     pub(super) fn demanding_only(mut self, failure: FailureKind) -> Case {
         let options = &mut self.options;
         options.remove_cost_limits();
-        options.strict &= failure != FailureKind::Found(Finding::LOST);
         let Targets { max_failures, excuse_outages, .. } = std::mem::take(&mut options.targets);
         if failure == FailureKind::Found(Finding::FAILURES) {
             (options.targets.max_failures, options.targets.excuse_outages) =
