@@ -1,11 +1,9 @@
 //! What the record of one failing run says about the server's mistake, without the run's statistics.
 
-use common::ErrorCode;
 use serde::{Deserialize, Serialize};
 use world::checker::{Finding, Verdict};
-use world::record::history::{Failure, History};
-use world::text::{cut, escape_control, wrap};
-use world::workload::{Explanation, Paragraph, Results};
+use world::text::{escape_control, wrap};
+use world::workload::{Explanation, Results};
 
 use crate::output::rows::Rows;
 use crate::output::run_info::RunOutcome;
@@ -21,45 +19,21 @@ use crate::simulation::warnings::unnoticed_mistakes;
 /// A run with more messages than this gets no story.
 const MAX_MESSAGES: u64 = 100_000;
 
-const MAX_ERROR_CHARS: usize = 200;
-
 /// Each text but `problem` consists of whole lines, and may be empty.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Diagnosis {
     /// `None` if the run did not finish.
     pub verdict: Option<Verdict>,
-    /// The reason for the verdict, such as `1 of 1 value was lost`.
+    /// The reason for the verdict, such as `value 0 was lost`.
     pub problem: String,
     /// The run's events.
     pub story: String,
     /// Why the events break a guarantee, or the error that ended the run.
     pub why: String,
-    /// What else went wrong, such as missed targets and bad replies.
+    /// What else went wrong, such as missed targets, bad replies and panics.
     pub clues: String,
-    /// Mistakes that make any guess at the cause needless, such as a panic.
-    pub causes: Vec<Cause>,
-    /// A heading, and some of the lines that the nodes have printed.
+    /// A heading, and some of the lines that the nodes have printed. Empty if the story has them.
     pub logs: String,
-}
-
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Cause {
-    label: String,
-    /// What the node has logged or replied.
-    pub quote: String,
-}
-
-impl Cause {
-    fn new(label: &str, quote: String) -> Cause {
-        Cause { label: label.to_owned(), quote }
-    }
-
-    /// The cause as a row of a summary.
-    pub fn row(&self) -> String {
-        let mut rows = Rows::default();
-        rows.add(&self.label, &self.quote);
-        rows.to_string()
-    }
 }
 
 impl Diagnosis {
@@ -69,23 +43,29 @@ impl Diagnosis {
         let results = run.results.as_ref();
         let rejections = Rejections::of(run);
 
-        let [invalid_output, _, rejected] = unnoticed_mistakes(info, &[], &rejections);
+        // A fatal panic is part of the run's error.
+        let panics = if crash(info).is_some() { &[][..] } else { &info.panics };
         let mut clues: String = info.caveats.iter().map(|caveat| wrap("", "", caveat)).collect();
-        clues.extend([results.map(mistake_entries).unwrap_or_default(), invalid_output, rejected]);
+        clues.extend(results.map(mistake_entries));
+        clues.extend(unnoticed_mistakes(info, panics, &rejections));
 
-        let why = match (&info.outcome, explanation.paragraphs(&info.partitions).next()) {
+        let paragraph = explanation.paragraphs(&info.partitions).next();
+        let why = match (&info.outcome, &paragraph) {
             (RunOutcome::NoVerdict(error), _) => format!("{}\n", escape_control(error)),
-            (_, Some(paragraph)) => paragraph_lines(&paragraph),
+            (_, Some(paragraph)) => paragraph.wrapped().trim_start().to_owned(),
             (_, None) => results.map(failed_check).unwrap_or_default(),
         };
+        // The heading of a custom workload's paragraph doesn't say what its checker has found.
+        let specific = paragraph.as_ref().filter(|_| run.history.judgement().is_none());
+        let statement =
+            specific.map(|paragraph| paragraph.statement().unwrap_or(&paragraph.heading));
         Diagnosis {
             verdict: results.map(|results| results.verdict),
-            problem: problem(run),
+            problem: statement.map_or_else(|| first_problem(run), str::to_owned),
             story: useful_story(run).unwrap_or_default(),
             why,
             clues,
             logs: String::new(),
-            causes: unsupported_request(&run.history).into_iter().chain(first_panic(run)).collect(),
         }
     }
 
@@ -99,30 +79,13 @@ impl Diagnosis {
             ..Diagnosis::default()
         }
     }
-
-    /// Whether the record shows why the run failed. The error that ended a run always does.
-    pub fn has_cause(&self) -> bool {
-        self.verdict.is_none() || !self.causes.is_empty()
-    }
-
-    /// The lines that show the cause, if the record has it.
-    pub fn cause_lines(&self) -> String {
-        match self.verdict {
-            None => self.why.clone(),
-            Some(_) => self.causes.iter().map(Cause::row).collect(),
-        }
-    }
 }
 
 fn has_only_missed_targets(run: &FinishedRun) -> bool {
     run.results.as_ref().and_then(Results::deciding_finding) == Some(Finding::MISSED_TARGETS)
 }
 
-fn problem(run: &FinishedRun) -> String {
-    if has_only_missed_targets(run) {
-        // The clues have the figures.
-        return "A target was missed".to_owned();
-    }
+fn first_problem(run: &FinishedRun) -> String {
     let first = run.results.as_ref().and_then(|results| points(results).into_iter().next());
     first.unwrap_or_else(|| VerdictWords::new(&run.info, run.results.as_ref()).headline)
 }
@@ -136,16 +99,7 @@ fn useful_story(run: &FinishedRun) -> Option<String> {
     if !is_about_events || run.info.traffic.all.messages > MAX_MESSAGES {
         return None;
     }
-    Some(story_of(run).ok()?.with_omissions_first())
-}
-
-fn paragraph_lines(paragraph: &Paragraph) -> String {
-    let mut text = wrap("", "  ", &paragraph.heading);
-    text.extend(paragraph.lines.iter().map(|line| wrap("  ", "    ", line)));
-    if let Some(grid) = &paragraph.grid {
-        text.extend(grid.to_string().lines().map(|line| format!("    {line}\n")));
-    }
-    text
+    story_of(run).ok()
 }
 
 /// The workload's rows of the summary, for a check that has failed without an explanation.
@@ -157,24 +111,4 @@ fn failed_check(results: &Results) -> String {
         }
     }
     rows.to_string()
-}
-
-/// The first client request that a node didn't know, or couldn't parse.
-fn unsupported_request(history: &History) -> Option<Cause> {
-    history.events().iter().find_map(|event| {
-        let failure = event.failure.as_ref()?;
-        let Failure::Reply { code, .. } = failure else { return None };
-        let label = match ErrorCode::deserialize(code).ok()? {
-            ErrorCode::NotSupported => "Unsupported",
-            ErrorCode::MalformedRequest => "Not parsed",
-            _ => return None,
-        };
-        Some(Cause::new(label, cut(failure.in_words(), MAX_ERROR_CHARS)))
-    })
-}
-
-/// The first panic or exception that a node has survived. A fatal one is part of the run's error.
-fn first_panic(run: &FinishedRun) -> Option<Cause> {
-    let panic = run.info.panics.first().filter(|_| crash(&run.info).is_none())?;
-    Some(Cause::new("In the log", panic.clone()))
 }

@@ -1,14 +1,12 @@
 //! Why a server doesn't meet its challenge, and the words for that.
 
 use workbench_make::latest_failure::debugging_advice;
-use world::text::{counted, wrap};
+use world::checker::Finding;
+use world::text::counted;
 
 use super::diagnosis::Diagnosis;
 use crate::checkpoint::Checkpoint;
-use crate::output::seed_outcome::{PANICS, SeedOutcome};
-
-/// In a checkpoint's description, these words start the guess at the server's mistake.
-const LIKELY_CAUSES: &str = "Likely causes of a miss:";
+use crate::output::seed_outcome::SeedOutcome;
 
 pub enum Failure {
     /// The program that executes the runs exited early. `part` is a sentence's subject, such as `The sweep`.
@@ -18,9 +16,7 @@ pub enum Failure {
         /// The command that reproduces the run, if a node ended the program.
         command: Option<String>,
     },
-    Checkpoint(Box<MissedCheckpoint>),
-    /// A run of the sweep isn't valid.
-    Seed(Box<SeedOutcome>),
+    Run(Box<FailingRun>),
     /// The machine was too busy to judge some runs of real processes.
     Overloaded {
         spoiled: u64,
@@ -33,60 +29,63 @@ pub enum Failure {
     BrokenRule(String),
 }
 
-pub struct MissedCheckpoint {
-    /// Such as `Checkpoint 2 of 3 (a restart)`.
-    pub title: String,
-    pub checkpoint: Checkpoint,
-    /// The first of its runs that isn't valid.
+/// The first run of a checkpoint, or of the sweep, that isn't valid.
+pub struct FailingRun {
     pub outcome: SeedOutcome,
+    /// `None` for a run of the sweep.
+    pub missed: Option<MissedCheckpoint>,
 }
 
-impl MissedCheckpoint {
-    /// What the checkpoint requires. Its likely causes follow, unless the run's record has the cause.
-    pub fn description(&self, diagnosis: &Diagnosis) -> &str {
-        let has_panic = self.outcome.findings.iter().any(|finding| finding == PANICS);
-        if has_panic || diagnosis.has_cause() {
-            return self.requirement();
+pub struct MissedCheckpoint {
+    /// Such as `2 of 3 (a restart)`.
+    pub label: String,
+    pub checkpoint: Checkpoint,
+}
+
+impl FailingRun {
+    /// Such as `seed 3` or `checkpoint 2 of 3 (a restart)`.
+    pub fn origin(&self) -> String {
+        match &self.missed {
+            Some(missed) => format!("checkpoint {}", missed.label),
+            None => format!("seed {}", self.outcome.seed),
         }
-        &self.checkpoint.description
     }
 
-    /// The checkpoint's description without its likely causes.
-    fn requirement(&self) -> &str {
-        self.checkpoint.description.split(LIKELY_CAUSES).next().unwrap_or_default().trim_end()
+    pub fn headline(&self) -> String {
+        let verdict = self.outcome.headline();
+        match &self.missed {
+            Some(missed) => format!("Checkpoint {} is not reached. {verdict}", missed.label),
+            None => verdict,
+        }
     }
 
-    /// The lines that follow the headline.
-    pub fn details(&self, diagnosis: &Diagnosis) -> String {
-        let description = wrap("", "", self.description(diagnosis));
-        description + &finding(&self.outcome) + &diagnosis.cause_lines()
+    /// Whether a failing rule test would be a clue. After a run that would never have finished, the tests would
+    /// probably hang too. And a server that misses a checkpoint is unfinished, so it breaks unrelated rules. But if
+    /// nodes contradict each other, a broken rule is the likely cause.
+    pub(super) fn suggests_broken_rule(&self) -> bool {
+        let has_conflict =
+            self.outcome.failure.as_deref() == Some(Finding::CONFLICTING_CLAIMS.name());
+        !self.outcome.is_endless && (self.missed.is_none() || has_conflict)
+    }
+
+    /// The lines that follow the headline, which has only the first line of an error.
+    fn details(&self) -> String {
+        let outcome = &self.outcome;
+        if let Some((_, rest)) = Diagnosis::of_outcome(outcome).why.split_once('\n') {
+            return rest.to_owned();
+        }
+        // The book lists failures under these names. A headline without details already has the name.
+        let name = outcome.failure.as_ref().filter(|_| outcome.details().is_some());
+        name.map(|name| format!("Finding: {name}\n")).unwrap_or_default()
     }
 }
 
 impl Failure {
-    pub fn is_runaway(&self) -> bool {
-        match self {
-            Failure::Checkpoint(missed) => missed.outcome.is_runaway(),
-            Failure::Seed(outcome) => outcome.is_runaway(),
-            _ => false,
-        }
-    }
-
     /// What went wrong, in a sentence or two.
     pub fn headline(&self) -> String {
         match self {
             Failure::Unfinished { part, .. } => format!("{part} did not finish."),
-            // The details have the whole error.
-            Failure::Checkpoint(missed) if missed.outcome.verdict.is_none() => {
-                format!(
-                    "{} is not reached. Seed {} has no verdict.",
-                    missed.title, missed.outcome.seed
-                )
-            }
-            Failure::Checkpoint(missed) => {
-                format!("{} is not reached. {}", missed.title, missed.outcome.headline())
-            }
-            Failure::Seed(outcome) => outcome.headline(),
+            Failure::Run(run) => run.headline(),
             Failure::Overloaded { spoiled, seeds } => format!(
                 "No run failed, but the machine was too busy to judge {spoiled} of {}.",
                 counted(*seeds, "seed")
@@ -108,13 +107,7 @@ impl Failure {
             }
             Failure::RuleTestsDoNotCompile(output)
             | Failure::BrokenRule(output) => format!("{}\n", output.trim_end()),
-            Failure::Checkpoint(missed) => missed.details(&Diagnosis::of_outcome(&missed.outcome)),
-            // The headline has the error's first line, and the run is too expensive to repeat for the rest.
-            Failure::Seed(outcome) if outcome.is_endless => {
-                let error = Diagnosis::of_outcome(outcome).why;
-                error.split_once('\n').unwrap_or_default().1.to_owned()
-            }
-            Failure::Seed(outcome) => finding(outcome),
+            Failure::Run(run) => run.details(),
             Failure::Overloaded { .. } => {
                 "Close other programs, then save or rebuild the node to sweep again.\n".to_owned()
             }
@@ -123,15 +116,5 @@ impl Failure {
                     .to_owned()
             }
         }
-    }
-}
-
-/// A line with the name under which the book lists a run's failure, unless the run's headline has that name.
-fn finding(outcome: &SeedOutcome) -> String {
-    match &outcome.failure {
-        Some(name) if outcome.verdict.is_some() && outcome.details().is_some() => {
-            format!("Finding: {name}\n")
-        }
-        _ => String::new(),
     }
 }

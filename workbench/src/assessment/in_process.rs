@@ -15,14 +15,12 @@ use world::plan::scenario::ScenarioFile;
 use world::text::{quoted, wrap};
 
 use super::{
-    Assessed, Assessor, Assignment, Diagnosis, ProgressListener, RuleTests, SweepEnd, Tester,
-    default_seeds,
+    Assessed, Assessor, Assignment, ProgressListener, RuleTests, SweepEnd, Tester, default_seeds,
 };
 use crate::challenge::{Catalogue, challenge_of};
 use crate::options::Options;
 use crate::options::words::values;
 use crate::output::seed_outcome::SeedOutcome;
-use crate::simulation::finish_run;
 use crate::simulation::stage::Stage;
 use crate::sweep::{Next, Sweep};
 
@@ -162,16 +160,11 @@ impl Tester for InProcess<'_> {
                 break;
             }
         }
-        Ok(Ok(()))
+        Ok(Ok(String::new()))
     }
 
     async fn test_rules(&self, _challenge: &str) -> Result<RuleTests, Error> {
         Ok(RuleTests::Absent)
-    }
-
-    async fn diagnose(&self, flags: &[String], seed: u64) -> Option<Diagnosis> {
-        let run = finish_run(self.program.clone(), &parse(flags).ok()?, seed).ok()?;
-        Some(Diagnosis::of(&run, &run.explain().ok()?))
     }
 
     fn test_command(&self, flags: &[&str]) -> String {

@@ -10,7 +10,7 @@
 //!
 //! For example, `make test MODULE=mine` makes an [`Assignment`], which looks up the [`Requirements`]: 3 checkpoints and
 //! 1,000 seeds of `raft-log`. The stage's simulation is the [`Tester`] that executes those runs. If seed 3 is invalid,
-//! the result is [`Failure::Seed`]. Commands differ only in what they show meanwhile, and explain afterwards.
+//! the result is [`Failure::Run`]. Commands differ only in what they show meanwhile, and explain afterwards.
 
 mod diagnosis;
 mod failure;
@@ -18,7 +18,7 @@ mod in_process;
 mod requirements;
 mod swept;
 
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 
 use runner::system::fatal_seed;
 use tokio::time::Instant;
@@ -27,7 +27,8 @@ use world::error::Error;
 use world::text::wrap;
 
 pub use self::diagnosis::Diagnosis;
-pub use self::failure::{Failure, MissedCheckpoint};
+use self::failure::MissedCheckpoint;
+pub use self::failure::{FailingRun, Failure};
 pub use self::requirements::{Assessed, Assignment, Requirements, default_seeds};
 pub use self::swept::Swept;
 use crate::checkpoint::{self, Checkpoint};
@@ -37,7 +38,7 @@ use crate::output::seed_outcome::SeedOutcome;
 use crate::output::stricter::notes_on_seed;
 
 /// Why Maelstrom may pass a server that misses a checkpoint.
-pub const CHECKPOINT_NOTE: &str = "A checkpoint is a scripted run, which Maelstrom doesn't have.\n";
+const CHECKPOINT_NOTE: &str = "A checkpoint is a scripted run, which Maelstrom doesn't have.\n";
 
 /// Executes the runs and the rule tests of the server that is being assessed.
 pub trait Tester {
@@ -52,17 +53,13 @@ pub trait Tester {
 
     async fn test_rules(&self, challenge: &str) -> Result<RuleTests, Error>;
 
-    /// Executes a failing run again, to examine its record. Returns `None` if that isn't possible.
-    async fn diagnose(&self, _flags: &[String], _seed: u64) -> Option<Diagnosis> {
-        None
-    }
-
     /// The command for a single run with these flags, as a person would type it without `make`.
     fn test_command(&self, flags: &[&str]) -> String;
 }
 
-/// How a sweep ended. The error is the output of a program that exited before it had judged every seed.
-pub type SweepEnd = Result<(), String>;
+/// How a sweep ended: with its [warnings](Swept::warnings), or with the output of a program that exited before it had
+/// judged every seed.
+pub type SweepEnd = Result<String, String>;
 
 /// The result of a stage's rule tests, with what they or the compiler printed.
 pub enum RuleTests {
@@ -89,7 +86,6 @@ pub trait ProgressListener {
 pub struct Assessment {
     /// After a pass, the output of the rule tests, which is empty if there are none.
     pub result: Result<String, Failure>,
-    /// The runs of the sweep so far.
     pub swept: Swept,
 }
 
@@ -120,7 +116,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
     }
 
     /// Records a stage's failure for `make debug`.
-    pub fn remember(&self, failure: &Failure) {
+    fn remember(&self, failure: &Failure) {
         let Some(stage) = self.requirements.subject.stage() else { return };
         let command = match failure {
             Failure::Unfinished { command, .. } => command.clone(),
@@ -132,21 +128,14 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         }
     }
 
-    /// The failure of a sweep whose program has exited early with this `output`.
-    pub fn unfinished(&self, part: &str, output: String) -> Failure {
-        let seed = fatal_seed(&output, self.requirements.first_seed());
-        let command = seed.map(|seed| self.reproduce(seed));
-        Failure::Unfinished { part: part.to_owned(), output, command }
-    }
-
     async fn run_checkpoints(&self) -> Result<Option<Failure>, Error> {
         let checkpoints = &self.requirements.checkpoints;
         for (number, checkpoint) in (1..).zip(checkpoints) {
-            let title =
-                format!("Checkpoint {number} of {} ({})", checkpoints.len(), checkpoint.name);
+            let label = format!("{number} of {} ({})", checkpoints.len(), checkpoint.name);
+            let title = format!("Checkpoint {label}");
             self.progress.doing(&format!("checkpoint {number} of {}", checkpoints.len()));
 
-            let flags = self.flags_of(checkpoint);
+            let flags = self.checkpoint_flags(checkpoint);
             let mut failing = None;
             let ended = self.tester.sweep(&flags, 1, checkpoint::SEEDS, |outcome| {
                 if outcome.is_valid() {
@@ -161,8 +150,8 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
                 return Ok(Some(Failure::Unfinished { part: title, output, command }));
             }
             if let Some(outcome) = failing {
-                let missed = MissedCheckpoint { title, checkpoint: checkpoint.clone(), outcome };
-                return Ok(Some(Failure::Checkpoint(Box::new(missed))));
+                let missed = Some(MissedCheckpoint { label, checkpoint: checkpoint.clone() });
+                return Ok(Some(Failure::Run(Box::new(FailingRun { outcome, missed }))));
             }
             self.progress.checkpoint_is_reached(&title);
         }
@@ -171,21 +160,19 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
 
     async fn run_sweep(&self, swept: &mut Swept) -> Result<Option<Failure>, Error> {
         // A simulated run is quick, so the first one is reported alone. Real runs are slow, so they all start at once.
-        if self.requirements.subject.is_simulated() {
-            if let Err(output) = self.sweep_up_to(swept, 1).await? {
-                return Ok(Some(self.unfinished("The simulation", output)));
+        let alone = u64::from(self.requirements.subject.is_simulated());
+        if alone > 0 {
+            if let Some(failure) = self.sweep_part("The simulation", 0..alone, swept).await? {
+                return Ok(Some(failure));
             }
-            if swept.failure.is_none() {
-                self.progress.first_seed_is_valid().await?;
-            }
+            self.progress.first_seed_is_valid().await?;
         }
-        if let Err(output) = self.resume_sweep(swept).await? {
-            return Ok(Some(self.unfinished("The sweep", output)));
+        if alone < self.seeds
+            && let Some(failure) = self.sweep_part("The sweep", alone..self.seeds, swept).await?
+        {
+            return Ok(Some(failure));
         }
 
-        if let Some(outcome) = &swept.failure {
-            return Ok(Some(Failure::Seed(Box::new(outcome.clone()))));
-        }
         // A run that has neither passed nor failed was spoiled by an overloaded machine.
         let (_, spoiled) = swept.tally.counts();
         if spoiled > 0 {
@@ -208,9 +195,12 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         })
     }
 
-    /// The output of a failing rule test, if there is one. After [`Failure::Seed`], its few steps are usually clearer
-    /// than the run, and they name the rule.
-    pub async fn find_broken_rule(&self) -> Result<Option<String>, Error> {
+    /// The output of a failing rule test, if that may explain `run`. Its few steps are usually clearer than the run, and
+    /// they name the rule.
+    pub async fn find_broken_rule(&self, run: &FailingRun) -> Result<Option<String>, Error> {
+        if !run.suggests_broken_rule() {
+            return Ok(None);
+        }
         self.progress.doing("running any rule tests");
         match self.run_rule_tests().await? {
             Err(Failure::BrokenRule(output)) => Ok(Some(output)),
@@ -218,42 +208,51 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         }
     }
 
-    /// Continues the sweep until all seeds are judged, or until a failure is worse than any that has been explained.
-    pub async fn resume_sweep(&self, swept: &mut Swept) -> Result<SweepEnd, Error> {
-        self.sweep_up_to(swept, self.seeds).await
-    }
-
-    /// `count` includes the seeds that are already judged.
-    async fn sweep_up_to(&self, swept: &mut Swept, count: u64) -> Result<SweepEnd, Error> {
-        let first = self.requirements.first_seed();
-        // Runs of real processes finish in any order, so search for the first seed that has no outcome yet.
-        let pending = (0..count).find(|index| !swept.has(first.saturating_add(*index)));
-        let Some(done) = pending.filter(|_| !swept.is_enough()) else { return Ok(Ok(())) };
-
-        self.show_counts(swept);
+    /// Judges the seeds at these `indices` of the sweep, until one fails. `part` names them if their program exits early.
+    async fn sweep_part(
+        &self,
+        part: &str,
+        indices: Range<u64>,
+        swept: &mut Swept,
+    ) -> Result<Option<Failure>, Error> {
+        let first = self.requirements.first_seed().saturating_add(indices.start);
+        let mut judged = indices.start;
+        let mut failing = None;
         let start = Instant::now();
-        let flags = &self.requirements.flags;
-        let ended = self.tester.sweep(flags, first.saturating_add(done), count - done, |outcome| {
-            swept.add(outcome);
-            self.show_counts(swept);
-            if swept.is_enough() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        self.progress.doing(&format!("{judged} of {} seeds", self.seeds));
+        let count = indices.end - indices.start;
+        let ended = self.tester.sweep(&self.requirements.flags, first, count, |outcome| {
+            if outcome.has_failed() {
+                failing = Some(outcome);
+                return ControlFlow::Break(());
+            }
+            swept.tally.add(outcome);
+            judged += 1;
+            self.progress.doing(&format!("{judged} of {} seeds", self.seeds));
+            ControlFlow::Continue(())
         });
-        let ended = ended.await;
+        let ended = ended.await?;
         swept.took += start.elapsed();
-        ended
+
+        match ended {
+            Ok(warnings) => swept.warnings = warnings,
+            Err(output) => {
+                let command = fatal_seed(&output, first).map(|seed| self.reproduce(seed));
+                return Ok(Some(Failure::Unfinished { part: part.to_owned(), output, command }));
+            }
+        }
+        Ok(failing.map(|outcome| Failure::Run(Box::new(FailingRun { outcome, missed: None }))))
     }
 
-    fn show_counts(&self, swept: &Swept) {
-        let (valid, other) = swept.tally.counts();
-        self.progress.doing(&format!(
-            "{} of {} seeds, {other} not valid",
-            valid + other,
-            self.seeds
-        ));
+    /// The flags with which `run` has failed, except its seed.
+    pub fn flags_of(&self, run: &FailingRun) -> Vec<String> {
+        match &run.missed {
+            Some(missed) => self.checkpoint_flags(&missed.checkpoint),
+            None => self.requirements.flags.clone(),
+        }
     }
 
-    /// The flags of a checkpoint's runs.
-    pub fn flags_of(&self, checkpoint: &Checkpoint) -> Vec<String> {
+    fn checkpoint_flags(&self, checkpoint: &Checkpoint) -> Vec<String> {
         let mut flags = vec!["--scenario".to_owned(), checkpoint.path.display().to_string()];
         if let Some(command) = self.make_command_for(checkpoint) {
             flags.extend(["--reproduce-with".to_owned(), command.to_string()]);
@@ -281,9 +280,12 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         self.tester.test_command(&flags)
     }
 
-    /// The command that reproduces and explains the run in which a checkpoint was missed.
-    pub fn reproduce_miss(&self, missed: &MissedCheckpoint) -> String {
-        self.reproduce_checkpoint(&missed.checkpoint, missed.outcome.seed)
+    /// The command that reproduces and explains a failing run.
+    pub fn reproduce_run(&self, FailingRun { outcome, missed }: &FailingRun) -> String {
+        match missed {
+            Some(missed) => self.reproduce_checkpoint(&missed.checkpoint, outcome.seed),
+            None => self.reproduce(outcome.seed),
+        }
     }
 
     fn reproduce_checkpoint(&self, checkpoint: &Checkpoint, seed: u64) -> String {
@@ -295,28 +297,11 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         self.tester.test_command(&["--scenario", &path, "--seed", &seed])
     }
 
-    /// A line with the command that reduces a missed checkpoint to the few events that matter.
-    fn shrinking_advice(&self, missed: &MissedCheckpoint) -> String {
-        let Some(command) = self.make_command_for(&missed.checkpoint) else { return String::new() };
-        if !missed.outcome.is_shrinkable() {
-            return String::new();
+    /// Lines that say why Maelstrom may pass a server that fails this run.
+    pub fn notes(&self, FailingRun { outcome, missed }: &FailingRun) -> String {
+        if missed.is_some() {
+            return CHECKPOINT_NOTE.to_owned();
         }
-        let command =
-            command.with_goal(Goal::Shrink).with(Variable::Seed, &missed.outcome.seed.to_string());
-        format!("To see the events that cause it: {command}\n")
-    }
-
-    /// Lines that say why Maelstrom may pass a server with this failure.
-    pub fn notes(&self, failure: &Failure) -> String {
-        match failure {
-            Failure::Seed(outcome) => self.notes_on_seed(outcome),
-            Failure::Checkpoint(_) => CHECKPOINT_NOTE.to_owned(),
-            _ => String::new(),
-        }
-    }
-
-    /// Like [`Self::notes`], for a run of the sweep.
-    pub fn notes_on_seed(&self, outcome: &SeedOutcome) -> String {
         let Ok(mut options) = Options::parse(self.requirements.flags.iter().map(String::as_str))
         else {
             return String::new();
@@ -329,28 +314,18 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
 
     /// The command that explains a failure, if it happened in a single run.
     pub fn explain_command(&self, failure: &Failure) -> Option<String> {
-        match failure {
-            Failure::Checkpoint(missed) => Some(self.reproduce_miss(missed)),
-            Failure::Seed(outcome) => Some(self.reproduce(outcome.seed)),
-            _ => None,
-        }
+        let Failure::Run(run) = failure else { return None };
+        Some(self.reproduce_run(run))
     }
 
-    /// The lines that follow a failure's headline. A checkpoint's run is executed again, in case its record has the cause.
-    async fn details(&self, failure: &Failure) -> String {
-        if let Failure::Checkpoint(missed) = failure
-            && missed.outcome.verdict.is_some()
-            && let Some(diagnosis) =
-                self.tester.diagnose(&self.flags_of(&missed.checkpoint), missed.outcome.seed).await
-        {
-            return missed.details(&diagnosis);
-        }
-        failure.details()
+    /// The warnings about a sweep in which no run has failed.
+    pub fn warnings(&self, swept: &Swept) -> String {
+        swept.tally.warning_rows(|seed| self.reproduce(seed)).to_string() + &swept.warnings
     }
 
     /// The whole result, for a command that doesn't explain failures itself.
     pub async fn report(&self, assessment: &Assessment) -> Result<String, Error> {
-        let warnings = assessment.swept.tally.warning_rows(|seed| self.reproduce(seed));
+        let warnings = self.warnings(&assessment.swept);
         let failure = match &assessment.result {
             Ok(rule_tests) => {
                 let pass = self.requirements.describe_pass(self.seeds);
@@ -364,25 +339,19 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         };
 
         let headline = format!("{} {}", self.requirements.describe_failure(), failure.headline());
-        let mut text =
-            wrap("", "", &headline) + &self.details(failure).await + &self.notes(failure);
+        let mut text = wrap("", "", &headline) + &failure.details();
         if let Failure::NoEvidence(_) = failure {
-            text += &warnings.to_string();
+            text += &warnings;
         }
-        if let Some(command) = self.explain_command(failure) {
-            text += &format!("To see why: {command}\n");
-            if failure.is_runaway() {
+        if let Failure::Run(run) = failure {
+            let command = self.reproduce_run(run);
+            text += &format!("{}To see why: {command}\n", self.notes(run));
+            if run.outcome.is_runaway() {
                 text += &latest_failure::debugging_advice(&command);
             }
-        }
-        if let Failure::Checkpoint(missed) = failure {
-            text += &self.shrinking_advice(missed);
-        }
-        if let Failure::Seed(outcome) = failure
-            && !outcome.is_endless
-            && let Some(broken) = self.find_broken_rule().await?
-        {
-            text += &format!("\nA rule test fails too, which may be the cause.\n\n{broken}");
+            if let Some(broken) = self.find_broken_rule(run).await? {
+                text += &format!("\nA rule test fails too, which may be the cause.\n\n{broken}");
+            }
         }
         Ok(text + &self.requirements.advice())
     }

@@ -141,7 +141,7 @@ impl CompareArguments {
             each(outcome)
         });
         match (ended.await?, judged) {
-            (Ok(()), _) => Ok(()),
+            (Ok(_), _) => Ok(()),
             (Err(why), 0) if is_another_program(&why) => Err(Error::Asked(format!(
                 "{} reported no simulated runs: pass a stage's `simulate` example, built from the \
                  same sources as this workbench. It ended with:\n\n{why}",

@@ -6,10 +6,13 @@ use std::time::Duration;
 use clap::Args;
 use runner::cluster::tasks::Program;
 use world::error::Error;
+use world::text::wrap;
 
 use super::jobs::Jobs;
 use super::own_stdout::OwnStdout;
+use super::subprocess::updates::Update;
 use crate::options::Options;
+use crate::simulation::warnings::{clock_hint, warnings};
 use crate::sweep::{Next, Nodes, Sweep};
 
 /// Simulates many runs, on all cores, and prints how each one ended
@@ -28,7 +31,7 @@ pub(super) struct OutcomesArguments {
 }
 
 impl OutcomesArguments {
-    /// Judges every seed, and prints each outcome as a line of JSON, in seed order.
+    /// Judges every seed, and prints each outcome as a line of JSON, in seed order. The warnings of `sweep` follow.
     pub fn run(&self, program: &Program) -> Result<u8, Error> {
         print_outcomes(&Nodes::Simulated(program.clone()), &self.options, self.seeds, self.jobs)
     }
@@ -52,9 +55,14 @@ pub(super) fn print_outcomes(
     let seeds = options.seeds(count);
     let sweep = Sweep::of_nodes(nodes, options, seeds.clone(), jobs.limit())?;
     match nodes {
-        Nodes::Simulated(_) => {
+        Nodes::Simulated(program) => {
             let mut sweep = sweep.in_order(seeds.start);
-            print_each(|| sweep.next(Duration::MAX), &stdout)
+            print_each(|| sweep.next(Duration::MAX), &stdout)?;
+            let warnings = warnings(program, &[]).into_iter().map(|text| wrap("", "", &text));
+            for warning in warnings.chain(clock_hint(program, options)) {
+                stdout.print(&Update::Warned(format!("{}\n", warning.trim_end())).line())?;
+            }
+            Ok(0)
         }
         Nodes::Processes(_) => print_each(|| sweep.next(Duration::MAX), &stdout),
     }

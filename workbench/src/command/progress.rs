@@ -236,7 +236,9 @@ impl<'a> CourseTable<'a> {
             Err(failure) => {
                 let command = assessor.explain_command(&failure).unwrap_or(test);
                 let mut result = StageResult::failed(&describe(&failure), &command);
-                result.advice += &assessor.notes(&failure);
+                if let Failure::Run(run) = &failure {
+                    result.advice += &assessor.notes(run);
+                }
                 result
             }
         })
@@ -297,10 +299,10 @@ impl StageResult {
 fn describe(failure: &Failure) -> String {
     match failure {
         Failure::Unfinished { output, .. } => format!("cannot run: {}", first_line(output)),
-        Failure::Checkpoint(missed) => format!("misses a checkpoint: {}", missed.checkpoint.name),
-        Failure::Seed(outcome) => {
-            format!("fails with seed {}: {}", outcome.seed, first_line(&outcome.reason()))
-        }
+        Failure::Run(run) => match &run.missed {
+            Some(missed) => format!("misses a checkpoint: {}", missed.checkpoint.name),
+            None => format!("fails with {}: {}", run.origin(), first_line(&run.outcome.reason())),
+        },
         Failure::Overloaded { .. } => "could not be judged on a busy machine".to_owned(),
         Failure::NoEvidence(_) => "answers too few requests to be judged".to_owned(),
         Failure::RuleTestsDoNotCompile(_) => "has rule tests that do not compile".to_owned(),

@@ -15,12 +15,13 @@ use world::json::fields::Fields;
 use world::names::NodeNames;
 use world::record::history::{Failure, History, Kind, Value};
 use world::record::partitions::{PartitionRecord, PartitionSpan};
+use world::text::counted;
 use world::workload::client::after_reply;
 use world::workload::{ClientStep, Explanation, Request, Results, Session, WorkloadKind};
 
 use crate::command::single_run::conclude::conclude_with;
 use crate::command::single_run::run_and_judge;
-use crate::command::watch::{Took, count_failures};
+use crate::command::watch::Took;
 use crate::options::Options;
 use crate::options::plan_source::PlanSource;
 use crate::output::print::render_summary;
@@ -64,7 +65,9 @@ pub fn conclude_run(run: &FinishedRun, store: &Store, console: &Console) -> Resu
 
 /// Counts a sweep's failures, and says how long its round took.
 pub fn not_valid(failed: usize, seeds: u64, first: u64, took: Took) -> String {
-    format!("{} {took}", count_failures(failed as u64, seeds, first))
+    let are = if failed == 1 { "is" } else { "are" };
+    let runs = counted(seeds, "run");
+    format!("{failed} of {runs} {are} not valid; the first is seed {first}. {took}")
 }
 
 /// The name of node number `index`: `n0`, `n1`, …

@@ -12,7 +12,7 @@ use world::workload::{Results, WorkloadKind, WorkloadOptions};
 
 use super::run_info::{RunInfo, RunOutcome};
 use super::seed_outcome::SeedOutcome;
-use crate::options::{Options, RaceDescription, race_phrase};
+use crate::options::{Options, RaceDescription};
 
 /// The findings that can make a verdict unknown, although Maelstrom would call the run valid.
 const LITTLE_EVIDENCE: [Finding; 3] =
@@ -106,7 +106,7 @@ pub(crate) fn notes_on_seed(options: &Options, outcome: &SeedOutcome) -> Vec<Str
 /// Describes the race of the run with this `introduction`, if the run is a race.
 pub(crate) fn race_note(introduction: &str) -> Option<String> {
     let RaceDescription { name, plan } = RaceDescription::in_introduction(introduction)?;
-    Some(format!("This run is {}, which Maelstrom doesn't have. {plan}", race_phrase(name)))
+    Some(format!("This seed tests \"{name}\", a case that Maelstrom doesn't have. {plan}"))
 }
 
 /// Whether Maelstrom 0.2.4 has a check that objects to a run with this finding.
@@ -151,7 +151,7 @@ mod tests {
         let flags = "-w broadcast --nemesis partition --races quiet-partition --draw";
         assert_eq!(
             notes(flags, 4, &["lost"]),
-            "This run is the race \"quiet partition\", which Maelstrom doesn't have. \
+            "This seed tests \"quiet partition\", a case that Maelstrom doesn't have. \
              A partition outlasts the last request by ten seconds."
         );
         assert_eq!(notes(flags, 3, &["lost"]), "");

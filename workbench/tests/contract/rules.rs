@@ -157,7 +157,8 @@ impl SmallestRun<'_> {
 
     /// `watch` shows the `scenario` only on its page.
     pub fn of_watch<'a>(text: &'a str, scenario: &str) -> SmallestRun<'a> {
-        let size = text.rsplit_once(" shrinks to ").unwrap_or_default().1;
+        let size = text.rsplit_once(" run of seed ").unwrap_or_default().1;
+        let size = size.split_once(": ").unwrap_or_default().1;
         let evidence = text.rsplit_once("\nWhat happens\n").unwrap_or_default().1;
         let explanation = evidence.split("\n\n").nth(1).unwrap_or_default().to_owned();
         SmallestRun { size, scenario: scenario.to_owned(), explanation }

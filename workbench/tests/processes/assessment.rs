@@ -13,7 +13,7 @@ crate::tests![
     the_commands_agree_on_a_stage_that_fails_only_a_race,
     the_commands_agree_on_a_stage_that_fails_only_a_checkpoint,
     the_commands_agree_on_a_stage_that_fails_only_a_rule_test,
-    a_recorded_cause_replaces_the_likely_causes,
+    a_missed_checkpoint_shows_what_the_node_said,
     a_stack_overflow_can_be_debugged,
     no_command_says_meets_if_added_flags_turn_checks_off,
     deleting_the_rule_tests_also_turns_off_the_checkpoints,
@@ -90,7 +90,7 @@ fn append(path: &Path, text: &str) {
 }
 
 fn add_checkpoint_with_partition(folder: &Path) {
-    let scenario = "# A value crosses a cut. Likely causes of a miss: no retry.\n\
+    let scenario = "# A value crosses a cut.\n\
                     workload = 'broadcast'\nnode-count = 2\nsteps = [\
                     { at = 0, partition = 'n0 | n1' }, \
                     { at = 0, node = 'n0', op = 'broadcast', value = 0 }]";
@@ -130,7 +130,7 @@ fn the_commands_agree_on_a_stage_that_fails_only_a_race() {
     assert_says(&answers.test.stdout, "Finding: lost");
     assert_says(&answers.test.stdout, &format!("To see why: {command}"));
     for answer in [&answers.watch, &answers.test.stdout, &answers.progress] {
-        assert_says(answer, "the race \"quiet partition\", which Maelstrom doesn't have");
+        assert_says(answer, "\"quiet partition\", a case that Maelstrom doesn't have");
     }
     assert_eq!(answers.test.code, Some(1));
     assert_says(&answers.progress, "small my-stage fails with seed 4");
@@ -144,18 +144,16 @@ fn the_commands_agree_on_a_stage_that_fails_only_a_checkpoint() {
         "make simulate MODULE=my-stage SCENARIO=workbench/checkpoints/small/1-a-cut.toml SEED=";
     for output in [&answers.watch, &answers.test.stdout] {
         assert_says(output, "Checkpoint 1 of 1 (a cut) is not reached.");
-        assert_says(output, "A value crosses a cut. Likely causes of a miss: no retry.");
         assert_says(output, command);
     }
-    assert_says(&answers.test.stdout, &command.replace("simulate", "shrink"));
     assert_eq!(answers.test.code, Some(1));
     assert_says(&answers.progress, "small my-stage misses a checkpoint: a cut");
     assert_says(&answers.progress, command);
 }
 
-fn a_recorded_cause_replaces_the_likely_causes() {
+fn a_missed_checkpoint_shows_what_the_node_said() {
     let add_checkpoint_with_write = |folder: &Path| {
-        let scenario = "# Likely causes of a miss: none.\nworkload = 'g-counter'\nnode-count = 1\n\
+        let scenario = "workload = 'g-counter'\nnode-count = 1\n\
                         steps = [{ at = 0, node = 'n0', op = 'add', value = 1 }]";
         append(&folder.join("workbench/checkpoints/small/1-a-sum.toml"), scenario);
     };
@@ -164,10 +162,7 @@ fn a_recorded_cause_replaces_the_likely_causes() {
         (Answers::about("counts-in-lin-kv", add_checkpoint_with_partition), "Its reply:"),
         (Answers::after(add_checkpoint_with_write), "unknown type `add`"),
     ] {
-        for output in [&answers.watch, &answers.test.stdout] {
-            assert_says(output, cause);
-            assert!(!output.contains("Likely"), "{output}");
-        }
+        assert_says(&answers.watch, cause);
     }
 }
 

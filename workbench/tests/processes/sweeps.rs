@@ -172,7 +172,7 @@ fn a_failure_names_its_race_and_blames_no_partition() {
         *) exit 1;;
     esac; done"#;
     let finished = scripted("sweep", script).flags("--challenge echo --seed 3 --seeds 2").run();
-    let note = "the race \"unusual values\", which Maelstrom doesn't have. Requests have";
+    let note = "\"unusual values\", a case that Maelstrom doesn't have. Requests have";
     let finished = ends(finished, Some(255), &["1 valid", note]);
     assert!(!finished.stdout.contains("partition"), "{}", finished.stdout);
     assert!(stored(&finished, "report.html").contains("which Maelstrom"));

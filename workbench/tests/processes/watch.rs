@@ -31,8 +31,8 @@ crate::tests![
     a_storm_is_reported_at_once,
     a_stall_is_shown_once_and_not_run_again,
     a_failure_ends_with_its_clues_and_its_hints,
-    a_checkpoints_events_end_at_the_violation,
-    a_failing_round_does_not_run_every_seed,
+    a_missed_checkpoint_is_shrunk,
+    a_round_stops_at_its_first_failing_seed,
     a_terminal_shows_a_failure_and_its_fix_on_clear_screens,
     a_server_may_print,
     a_simulation_that_does_not_finish_is_reported,
@@ -234,7 +234,10 @@ fn every_save_is_built_and_swept_and_shown() {
     let watch = Watch::start("silent");
     let state = watch.wait_for("invalid");
     let headline = state["headline"].as_str().expect("a headline");
-    assert!(headline.contains(" not valid; the first is seed 1."), "{headline}");
+    assert_eq!(
+        headline,
+        "Invalid: value 0 was lost. Smallest run of seed 1: 1 operation and 2 nodes."
+    );
     assert_eq!(state["text"], Json::Null, "the report says it");
     let invalid = watch.get("/report?1");
     assert!(invalid.contains("<title>Invalid: broadcast, seed 1</title>"), "{}", &invalid[..500]);
@@ -318,8 +321,7 @@ fn the_first_missed_checkpoint_is_explained_and_fails_the_challenge() {
     let watch = Watch::of(launcher);
     let state = watch.wait_for("invalid");
     let headline = state["headline"].as_str().expect("a headline");
-    assert!(headline.starts_with("Checkpoint 2 of 3 (a peer) is not reached."), "{headline}");
-    assert!(watch.get("/report?1").contains("2-a-peer.toml"));
+    assert!(headline.contains("Smallest run of checkpoint 2 of 3 (a peer): "), "{headline}");
 
     watch.save("broken");
     watch.wait_for("broken");
@@ -329,15 +331,17 @@ fn the_first_missed_checkpoint_is_explained_and_fails_the_challenge() {
     assert!(!stdout.contains("meets"), "{stdout}");
     let parts = [
         "Checkpoint 1 of 3 (one node) is reached.",
+        "make simulate MODULE=my-stage SCENARIO=workbench/checkpoints/small/2-a-peer.toml SEED=",
         "broadcast 0 at n0: ok",
         "Why value 0 was lost",
-        "2 nodes need the value.",
-        "make simulate MODULE=my-stage SCENARIO=workbench/checkpoints/small/2-a-peer.toml SEED=",
+        "Smallest run of checkpoint 2 of 3 (a peer)",
+        "target/watch/my-stage.toml",
         "Checkpoint 2 of 3 (a peer) is reached.",
         "Checkpoint 3 of 3 (a cut) is not reached.",
     ];
     assert_in_order(&stdout, &parts);
-    assert_eq!(state["clues"], "2 nodes need the value.");
+    assert!(!stdout.contains("need the value"), "{stdout}");
+    assert_in_order(state["clues"].as_str().expect("clues"), &["2 nodes need the value."]);
 }
 
 #[track_caller]
@@ -358,7 +362,7 @@ fn a_failure_ends_with_its_clues_and_its_hints() {
             command
         }));
     let state = watch.wait_for("invalid");
-    assert_eq!(state["clues"], warning);
+    assert_in_order(state["clues"].as_str().expect("clues"), &[warning]);
     assert_eq!(state["hints"], "book/src/small.md#your-turn");
 
     let help = format!("\nHints: book/src/small.md#your-turn  Page: http://{}\n", watch.address);
@@ -367,13 +371,14 @@ fn a_failure_ends_with_its_clues_and_its_hints() {
     let parts = [
         "Why value 0 was lost",
         "\nwarning: my-stage/src/lib.rs:7:9: unused `Future`\n",
-        "\nThe smallest run is invalid: 1 of 1 value was lost.\n",
+        "  Invalid: value 0 was lost. Built in ",
+        "\nSmallest run of seed 1: 1 operation and 2 nodes.\nTo run it: ",
     ];
     assert_in_order(screen, &parts);
     assert!(screen.ends_with(&help) && screen.lines().count() < 24, "{screen}");
 }
 
-fn a_checkpoints_events_end_at_the_violation() {
+fn a_missed_checkpoint_is_shrunk() {
     let launcher = launcher("silent", "--challenge my-stage --draw").with(|command, folder| {
         // The restart resets the counter, so the second ID equals the first.
         let generate = |at| format!("{{ at = {at}, node = 'n0', op = 'generate' }},");
@@ -391,15 +396,20 @@ fn a_checkpoints_events_end_at_the_violation() {
     let watch = Watch::of(launcher);
     watch.wait_for("invalid");
     let stdout = watch.end().stdout;
-    assert_in_order(&stdout, &["not shown: the events after the violation", "2.000 s  generate"]);
-    assert!(!stdout.contains("3.000 s  generate"), "{stdout}");
+    assert_in_order(
+        &stdout,
+        &["of checkpoint 1 of 1 (a restart): 2 operations, 1 node and 1 kill."],
+    );
+    assert_eq!(stdout.matches(" s  generate at n0").count(), 2, "{stdout}");
 }
 
-fn a_failing_round_does_not_run_every_seed() {
+fn a_round_stops_at_its_first_failing_seed() {
     let watch = "watch my-stage --simulate ./simulate-my-stage --port 0 --seeds 1000000000";
     let watch = Watch::of(in_workspace("silent", &format!("{watch} {FLAGS}")));
     watch.wait_for("invalid");
-    assert_in_order(&watch.end().stdout, &["the first is seed 1. Skipped "]);
+    let commands = fs::read_to_string(watch.folder.join("commands")).expect("a file");
+    assert_eq!(commands, "outcomes\nshrink\n");
+    assert_in_order(&watch.end().stdout, &["Smallest run of seed 1: "]);
 }
 
 fn a_stall_is_shown_once_and_not_run_again() {
@@ -442,7 +452,7 @@ fn a_terminal_shows_a_failure_and_its_fix_on_clear_screens() {
     let screens: Vec<&str> = printed.split("\x1b[H").collect();
     let [_, failure, fix] = screens[..] else { panic!("{screens:?}") };
     let [red, green] = ["\x1b[31m", "\x1b[32m"];
-    assert_in_order(failure, &["What happens", red, " not valid; ", &"\r\n".repeat(24)]);
+    assert_in_order(failure, &["What happens", red, "Invalid: ", &"\r\n".repeat(24)]);
     assert_in_order(fix, &[green, "All runs are valid"]);
 }
 
@@ -508,7 +518,6 @@ fn valid_runs_that_may_mislead_say_so() {
     assert!(after.contains(".\n\nMessages        per op: "), "{stdout}");
 }
 
-/// The sweep is skipped, because each of its runs would take as long as the first.
 fn a_storm_is_reported_at_once() {
     let watch = Watch::start("storms");
     let state = wait_until("the search for a smaller storm", || {
@@ -519,12 +528,7 @@ fn a_storm_is_reported_at_once() {
     let headline = state["headline"].as_str().expect("a headline");
     assert!(headline.starts_with("Seed 1 has no verdict: a storm of messages: "), "{headline}");
     let finished = watch.end();
-    assert!(
-        finished.stdout.contains("Does a node forward values that it has already seen"),
-        "{}",
-        finished.stdout
-    );
-    assert!(!finished.stdout.contains("runs are not valid"), "{}", finished.stdout);
+    assert!(finished.stdout.contains("Some of the messages in flight"), "{}", finished.stdout);
 }
 
 fn a_server_may_print() {
@@ -546,7 +550,7 @@ fn a_save_during_a_build_cancels_the_build() {
     let finished = watch.end();
     wait_until("the end of all builds", || pids.iter().all(|&pid| is_gone(pid)).then_some(()));
     assert_eq!(finished.stdout.matches("All runs are valid").count(), 1, "{}", finished.stdout);
-    assert!(!finished.stdout.contains("not valid"), "{}", finished.stdout);
+    assert!(!finished.stdout.contains("Invalid"), "{}", finished.stdout);
 }
 
 fn a_simulation_that_does_not_finish_is_reported() {
@@ -565,11 +569,11 @@ fn a_run_without_a_verdict_says_why() {
     let state = watch.wait_for("invalid");
     let stdout = watch.end().stdout;
     let headline = state["headline"].as_str().expect("a headline");
-    assert!(headline.contains(" not valid; "), "{headline}");
+    assert!(headline.starts_with("No verdict: n0 did not answer"), "{headline}");
     let (_, screen) = stdout.split_once("To reproduce it: ").expect("a first verdict");
     let why = "n0 did not answer with topology_ok";
-    assert_in_order(screen, &[why, "\nThe smallest run has no verdict"]);
-    assert_eq!(screen.matches(why).count(), 1, "{screen}");
+    let (evidence, _) = screen.split_once("  No verdict: ").expect("a footer");
+    assert_eq!(evidence.matches(why).count(), 1, "{screen}");
     assert!(!stdout.contains("shrinking, at most"), "{stdout}");
 }
 

@@ -77,7 +77,7 @@ fn assert_contains(text: &Json, words: &str) {
 fn a_failing_program_is_shrunk_and_its_fix_is_noticed() {
     let watch = start(WRONG, SHORT);
     let state = watch.wait_for("invalid");
-    assert_contains(&state["headline"], "Not valid: ");
+    assert_contains(&state["headline"], "Invalid: ");
     assert_eq!(state["has_lab"], false);
     let smallest = state["smallest"].as_str().expect("a scenario");
     assert_eq!(smallest.matches("op = ").count(), 1, "{smallest}");

@@ -1,8 +1,8 @@
 //! Builds and runs a stage's `simulate` example, for `compare` and for assessments.
 
+use std::io;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
-use std::{fs, io, process};
 
 use runner::console::Terminal;
 use tokio::process::Command;
@@ -13,8 +13,8 @@ use world::error::{Error, WRONG_ARGUMENTS};
 use world::text::quoted;
 
 use super::child::{self, Finished};
-use super::updates::{self, Update};
-use crate::assessment::{Diagnosis, RuleTests, SweepEnd, Tester};
+use super::updates::Update;
+use crate::assessment::{RuleTests, SweepEnd, Tester};
 use crate::output::seed_outcome::SeedOutcome;
 
 /// Cargo's default folder for built examples.
@@ -119,18 +119,6 @@ impl Tester for StageProgram {
         Ok(if status.success() { RuleTests::Succeeded(text) } else { RuleTests::Failed(text) })
     }
 
-    async fn diagnose(&self, flags: &[String], seed: u64) -> Option<Diagnosis> {
-        // The run is stored only briefly, and not among the user's runs.
-        let store = self.simulate.with_file_name(format!("diagnosis-{}", process::id()));
-        let mut command = self.command("test", &from_seed(flags, seed));
-        let finished = child::run(updates::request(&mut command).arg("--store").arg(&store)).await;
-        let _ = fs::remove_dir_all(store);
-        finished.ok()?.stdout.lines().find_map(|line| match Update::read(line)? {
-            Update::Diagnosed(diagnosis) => Some(diagnosis),
-            Update::Warned(_) | Update::Shrunk(_) | Update::Panicked(_) => None,
-        })
-    }
-
     fn test_command(&self, flags: &[&str]) -> String {
         let words = [self.simulate.to_string_lossy().into_owned(), "test".to_owned()];
         let words = words.iter().map(String::as_str).chain(flags.iter().copied());
@@ -153,7 +141,11 @@ pub async fn read_outcomes(
 ) -> Result<SweepEnd, Error> {
     let mut command = command(&[flags, &["--seeds".to_owned(), seeds.to_string()]].concat());
     let (mut left, mut is_enough) = (seeds, false);
+    let mut warnings = String::new();
     let finished = child::run_by_line(&mut command, |line| {
+        if let Some(Update::Warned(warning)) = Update::read(line) {
+            warnings += &warning;
+        }
         let Ok(outcome) = SeedOutcome::read(line) else { return ControlFlow::Continue(()) };
         left = left.saturating_sub(1);
         let flow = each(outcome);
@@ -162,7 +154,7 @@ pub async fn read_outcomes(
     });
     let Finished { stderr, status, .. } = finished.await?;
     Ok(match stderr.trim() {
-        _ if is_enough || left == 0 => Ok(()),
+        _ if is_enough || left == 0 => Ok(warnings),
         "" => Err(status.to_string()),
         _ => Err(stderr),
     })

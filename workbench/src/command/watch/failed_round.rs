@@ -7,23 +7,20 @@
 //!                0.000 s  broadcast 0 at n0: ok …
 //!           Why value 0 was lost …
 //! clues     warning: mine/src/lib.rs:52:25: unused implementer of `Future` that must be used
-//! footer    10:24:31  100 of 100 runs are not valid; the first is seed 1.
-//!           Seed 1 shrinks to 1 operation and 2 nodes.
-//!           The smallest run is invalid: 1 of 1 value was lost.
+//! footer    10:24:31  Invalid: value 0 was lost.
+//!           Smallest run of seed 1: 1 operation and 2 nodes.
 //!           To run it: make simulate MODULE=mine SCENARIO=target/watch/mine.toml
+//!           Hints: book/src/broadcast-3b.md#your-turn  Page: http://127.0.0.1:3001
 //! ```
 //!
-//! The parts become known in the same order, so each is printed without waiting for the next. Apart from the headline's
-//! count, every figure is about the one run that is shown.
+//! The parts become known in the same order, so each is printed without waiting for the next. Every figure is about the
+//! one run that is shown, so the same server always gets the same screen.
 
 use world::checker::Verdict;
 
 use super::compiler_warnings;
 use crate::assessment::Diagnosis;
 use crate::command::subprocess::updates::ShrinkResult;
-
-/// About this many lines above the footer stay in view on a small terminal. A cause that they quote isn't repeated.
-const VISIBLE_LINES: usize = 12;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FailurePart {
@@ -34,7 +31,7 @@ pub enum FailurePart {
 
 #[derive(Debug, Clone, Default)]
 pub struct FailedRound {
-    /// Lines that introduce the run, such as the description of its race.
+    /// Lines that precede the run, such as why it isn't shrunk.
     pub notes: String,
     /// `None` if no single run has failed.
     pub run: Option<ShownRun>,
@@ -42,13 +39,14 @@ pub struct FailedRound {
     pub scenario: Option<String>,
     /// The output of a rule test that fails. Its first paragraph states the rule.
     pub broken_rule: Option<String>,
-    /// The description of the checkpoint that was missed.
-    pub checkpoint: Option<String>,
+    /// Lines about the run before it was shrunk, such as its checkpoint's description. They may not fit the smallest
+    /// run's events, so only the page has them.
+    pub background: String,
     /// What the compiler printed.
     pub compiler_output: String,
     /// Lines that say what else the user should do. They may contain commands.
     pub advice: String,
-    /// The result of the whole round.
+    /// What went wrong, in one sentence.
     pub headline: String,
     /// How long the build and the sweep took. Scripts read this from the headline, but a terminal has no room for it.
     pub took: Option<String>,
@@ -58,13 +56,19 @@ pub struct FailedRound {
 
 #[derive(Debug, Clone)]
 pub struct ShownRun {
-    pub seed: u64,
-    /// `None` unless the run is the result of shrinking the seed's run.
+    /// Such as `seed 3`.
+    pub origin: String,
+    /// `None` unless the run is the result of shrinking.
     pub search: Option<ShrinkResult>,
     pub diagnosis: Diagnosis,
 }
 
 impl FailedRound {
+    /// Adds the run, and takes the headline from its verdict.
+    pub fn with_run(self, run: ShownRun) -> FailedRound {
+        FailedRound { headline: run.verdict(), run: Some(run), ..self }
+    }
+
     /// What happened, and why that breaks a guarantee.
     pub fn evidence(&self) -> String {
         let Some(run) = &self.run else { return paragraphs(&[&self.notes]) };
@@ -88,35 +92,14 @@ impl FailedRound {
                 "A rule test fails too, which may be the cause. Its steps are on the page.\n{rule}"
             ),
         };
-        let checkpoint = self.checkpoint.as_deref().unwrap_or_default();
-
-        let mut mistakes = diagnosis.clues.clone();
-        let in_view = last_lines(&(self.evidence() + &rule + &mistakes + &warnings));
-        for cause in &diagnosis.causes {
-            if !in_view.contains(&without_spaces(&cause.quote)) {
-                mistakes += &cause.row();
-            }
-        }
-        mistakes += &warnings;
-
-        // The story has log lines too, but they may have scrolled away.
-        let in_view = last_lines(&(self.evidence() + &paragraphs(&[checkpoint, &rule, &mistakes])));
-        let mut log_lines = diagnosis.logs.lines().skip(1);
-        let are_in_view = log_lines.all(|line| in_view.contains(&without_spaces(line)));
-        let logs = if are_in_view { "" } else { &diagnosis.logs };
-        paragraphs(&[logs, checkpoint, &rule, &mistakes])
+        paragraphs(&[&diagnosis.logs, &rule, &(diagnosis.clues.clone() + &warnings)])
     }
 
     /// What the page shows above the run's report. A page is read from the top, and has room for whole warnings.
     pub fn clues_for_page(&self) -> String {
         let (rule, steps) = self.rule_and_steps();
-        let mut mistakes = String::new();
-        if let Some(ShownRun { diagnosis, .. }) = &self.run {
-            mistakes.extend(diagnosis.causes.iter().map(|cause| cause.row()));
-            mistakes += &diagnosis.clues;
-        }
-        let checkpoint = self.checkpoint.as_deref().unwrap_or_default();
-        paragraphs(&[&mistakes, rule, &steps, checkpoint, &self.compiler_output, &self.advice])
+        let mistakes = self.run.as_ref().map_or("", |run| &run.diagnosis.clues);
+        paragraphs(&[mistakes, rule, &steps, &self.background, &self.compiler_output, &self.advice])
     }
 
     fn rule_and_steps(&self) -> (&str, String) {
@@ -129,31 +112,32 @@ impl FailedRound {
 }
 
 impl ShownRun {
-    /// A sentence such as `The smallest run is invalid: 1 of 1 value was lost.`
-    pub fn verdict(&self) -> String {
-        let run = match self.search {
-            Some(_) => "The smallest run".to_owned(),
-            None => format!("Seed {}", self.seed),
+    /// A sentence such as `Invalid: value 0 was lost.`
+    fn verdict(&self) -> String {
+        let verdict = match self.diagnosis.verdict {
+            None => "No verdict",
+            Some(Verdict::Unknown) => "Unknown",
+            Some(_) => "Invalid",
         };
-        let problem = as_clause(&self.diagnosis.problem);
-        match self.diagnosis.verdict {
-            None => format!("{run} has no verdict, because it did not finish."),
-            Some(Verdict::Unknown) => format!("{run} is neither valid nor invalid: {problem}."),
-            Some(verdict) => format!("{run} is {}: {problem}.", verdict.name()),
-        }
+        format!("{verdict}: {}.", as_clause(&self.diagnosis.problem))
     }
 
-    /// The size of the smallest run. It says which faults the failure needs, even if they have scrolled away.
-    pub fn describe_search(&self) -> Option<String> {
-        let ShrinkResult { size, is_cut_short, reliability } = self.search.as_ref()?;
-        let mut text = format!("Seed {} shrinks to {size}.", self.seed);
-        if *is_cut_short {
-            text += " The search was cut short, so a smaller run may exist.";
+    /// Where the run came from, as in `Smallest run of seed 1`.
+    pub fn title(&self) -> String {
+        let kind = match &self.search {
+            None => "Whole",
+            Some(search) if search.is_cut_short => "Partly shrunk",
+            Some(_) => "Smallest",
+        };
+        format!("{kind} run of {}", self.origin)
+    }
+
+    /// The title and the size. The size says which faults the failure needs, even if they have scrolled away.
+    pub fn describe(&self) -> String {
+        match &self.search {
+            Some(search) => format!("{}: {}.", self.title(), search.size),
+            None => format!("{}.", self.title()),
         }
-        if let Some(reliability) = reliability {
-            text += &format!(" {reliability}");
-        }
-        Some(text)
     }
 }
 
@@ -161,16 +145,6 @@ impl ShownRun {
 fn paragraphs(texts: &[&str]) -> String {
     let texts = texts.iter().map(|text| text.trim_end()).filter(|text| !text.is_empty());
     texts.flat_map(|text| [text, "\n\n"]).collect()
-}
-
-/// The end of a text, in a form that doesn't depend on how it was wrapped.
-fn last_lines(text: &str) -> String {
-    let hidden = text.lines().count().saturating_sub(VISIBLE_LINES);
-    text.lines().skip(hidden).map(without_spaces).collect()
-}
-
-fn without_spaces(text: &str) -> String {
-    text.split_whitespace().collect()
 }
 
 /// Makes a sentence fit after a colon. A name such as `G1c` keeps its capital letter.

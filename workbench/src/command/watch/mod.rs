@@ -27,5 +27,4 @@ pub use self::arguments::WatchArguments;
 #[doc(hidden)]
 pub use self::example::first_screen;
 pub use self::round_outcome::Took;
-pub(crate) use self::round_outcome::count_failures;
 pub use crate::compat::not_valid;

@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use serde::Serialize;
-use world::text::counted;
 
-use super::failed_round::{FailedRound, FailurePart};
+use super::failed_round::{FailedRound, FailurePart, ShownRun};
 
 /// A round's result so far, ready to display.
 #[derive(Debug, Clone)]
@@ -55,12 +54,6 @@ pub trait Observer {
     fn explained(&self, failed: &FailedRound, part: FailurePart);
 }
 
-/// The headline for a sweep with failures, such as `2 of 50 runs are not valid; the first is seed 7.`
-pub fn count_failures(failed: u64, judged: u64, first: u64) -> String {
-    let are = if failed == 1 { "is" } else { "are" };
-    format!("{failed} of {} {are} not valid; the first is seed {first}.", counted(judged, "run"))
-}
-
 impl RoundOutcome {
     pub fn broken(headline: &str, text: String) -> RoundOutcome {
         RoundOutcome::of(RoundKind::Broken, headline, text)
@@ -73,7 +66,9 @@ impl RoundOutcome {
 
     /// A failure without its report.
     pub fn failed(failed: FailedRound) -> RoundOutcome {
-        let outcome = RoundOutcome::of(RoundKind::Invalid, &failed.headline, String::new());
+        let origin = failed.run.as_ref().map(ShownRun::describe).unwrap_or_default();
+        let headline = format!("{} {origin}", failed.headline);
+        let outcome = RoundOutcome::of(RoundKind::Invalid, headline.trim_end(), String::new());
         RoundOutcome { failure: Some(failed), ..outcome }
     }
 

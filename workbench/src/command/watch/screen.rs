@@ -16,6 +16,8 @@ use super::round_outcome::{RoundKind, RoundOutcome};
 /// The width of prose in a pipe.
 const DEFAULT_COLUMNS: usize = 80;
 
+const FOOTER_ROWS: usize = 4;
+
 /// The standard output of `watch`.
 pub struct Screen {
     pub terminal: Terminal,
@@ -27,6 +29,8 @@ pub struct Screen {
 pub struct ScreenLayout<'a> {
     /// The terminal's width, or `None` for a pipe.
     pub columns: Option<usize>,
+    /// The terminal's height, or `None` for a pipe.
+    pub rows: Option<usize>,
     /// The time of day.
     pub time: String,
     pub address: &'a str,
@@ -40,9 +44,10 @@ impl Screen {
     }
 
     fn layout(&self) -> ScreenLayout<'_> {
-        let columns = self.size().map(|(columns, _)| columns);
+        let (columns, rows) = self.size().unzip();
         ScreenLayout {
             columns,
+            rows,
             time: Local::now().format("%H:%M:%S").to_string(),
             address: &self.address,
         }
@@ -73,20 +78,7 @@ impl Screen {
         if part == FailurePart::Evidence {
             self.clear()?;
         }
-        if part == FailurePart::Footer && self.hides_events(failed, hints) {
-            print("The cause may be in the earlier events: scroll up.\n")?;
-        }
         print(&self.layout().failure(failed, part, hints))
-    }
-
-    /// Whether several lines of the run's story will have scrolled away at the end of the round.
-    fn hides_events(&self, failed: &FailedRound, hints: Option<&str>) -> bool {
-        const FEW_LINES: usize = 4;
-        let (Some((_, rows)), Some(run)) = (self.size(), &failed.run) else { return false };
-        let parts = [FailurePart::Evidence, FailurePart::Clues, FailurePart::Footer];
-        let text = parts.map(|part| self.layout().failure(failed, part, hints)).concat();
-        let lines = text.lines().count().saturating_sub(failed.notes.lines().count());
-        !run.diagnosis.story.is_empty() && lines > rows + FEW_LINES
     }
 
     /// Prints the end of a round that has passed, or whose nodes cannot run.
@@ -104,22 +96,33 @@ impl ScreenLayout<'_> {
     pub fn failure(&self, failed: &FailedRound, part: FailurePart, hints: Option<&str>) -> String {
         match part {
             FailurePart::Evidence => self.prose(&failed.evidence()),
+            // The advice may contain commands.
+            FailurePart::Clues if !failed.advice.is_empty() => {
+                self.prose(&failed.clues()) + &failed.advice + "\n"
+            }
             FailurePart::Clues => self.prose(&failed.clues()),
             FailurePart::Footer => self.footer(failed, hints),
         }
     }
 
-    /// Commands and addresses are never wrapped, so that they can be copied.
+    /// One line each for the verdict, the run, the command and the links. The last two are never shortened or wrapped, so
+    /// that they can be copied.
     fn footer(&self, failed: &FailedRound, hints: Option<&str>) -> String {
-        let mut text = failed.advice.clone();
-        let headline = match (&failed.took, self.columns) {
-            (Some(took), None) => format!("{} {took}", failed.headline),
-            _ => failed.headline.clone(),
+        let headline = match (self.columns, &failed.took) {
+            (Some(columns), _) => {
+                shortened(&failed.headline, columns.saturating_sub(self.indent()))
+            }
+            (None, Some(took)) => format!("{} {took}", failed.headline),
+            (None, None) => failed.headline.clone(),
         };
-        text += &self.headline(Some(RoundKind::Invalid), &headline);
+        let mut text = self.headline(Some(RoundKind::Invalid), &headline);
         if let Some(run) = &failed.run {
-            text += &self.prose(&run.describe_search().unwrap_or_default());
-            text += &self.prose(&run.verdict());
+            let more = if self.scrolls(failed) { " Scroll up for more." } else { "" };
+            let mut origin = run.describe() + more;
+            if self.columns.is_some_and(|columns| origin.chars().count() > columns) {
+                origin = format!("{}.{more}", run.title());
+            }
+            text += &self.prose(&origin);
         }
         if let Some(command) = &failed.command {
             text += &format!("To run it: {command}\n");
@@ -132,6 +135,18 @@ impl ScreenLayout<'_> {
             text.extend([hints.as_str(), if fits { "  " } else { "\n" }]);
         }
         text + &page + "\n"
+    }
+
+    /// Whether the failure's first line will have scrolled away at the end of the round.
+    fn scrolls(&self, failed: &FailedRound) -> bool {
+        let parts = [FailurePart::Evidence, FailurePart::Clues];
+        let text = parts.map(|part| self.failure(failed, part, None)).concat();
+        self.rows.is_some_and(|rows| text.lines().count() + FOOTER_ROWS >= rows)
+    }
+
+    /// The column at which a headline starts.
+    fn indent(&self) -> usize {
+        self.time.len() + 2
     }
 
     /// Wraps each line that is too long, and keeps its indentation.
@@ -153,11 +168,24 @@ impl ScreenLayout<'_> {
             Some(RoundKind::Invalid | RoundKind::Broken) => AnsiColor::Red.on_default().bold(),
             None => Style::new(),
         };
-        let indent = self.time.len() + 2;
+        let indent = self.indent();
         let width = self.columns.unwrap_or(usize::MAX).saturating_sub(indent);
         let text = headline_rows(headline, width).join(&format!("\n{:indent$}", ""));
         format!("{}  {style}{text}{style:#}\n", self.time)
     }
+}
+
+/// Omits the last clauses, or else the last words, of a sentence that is wider than `width`.
+fn shortened(sentence: &str, width: usize) -> String {
+    let fits = |text: &str| text.chars().count() <= width;
+    if fits(sentence) {
+        return sentence.to_owned();
+    }
+    let words = sentence.rmatch_indices(' ').map(|(end, _)| sentence.split_at(end));
+    let clauses =
+        words.clone().filter(|(start, rest)| start.ends_with([',', ';']) || rest.starts_with(" ("));
+    let mut starts = clauses.chain(words).map(|(start, _)| format!("{start} …"));
+    starts.find(|start| fits(start)).unwrap_or_else(|| sentence.to_owned())
 }
 
 /// Wraps a headline between words, but not inside parentheses, which may hold a command.
@@ -184,7 +212,40 @@ fn headline_rows(headline: &str, width: usize) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use anstream::adapter::strip_str;
+
     use super::*;
+    use crate::assessment::Diagnosis;
+    use crate::command::subprocess::updates::ShrinkResult;
+    use crate::command::watch::failed_round::ShownRun;
+
+    fn layout(columns: usize) -> ScreenLayout<'static> {
+        let time = "10:24:31".into();
+        ScreenLayout { columns: Some(columns), rows: Some(24), time, address: "localhost:1" }
+    }
+
+    #[test]
+    fn the_footer_has_four_rows_and_says_when_the_start_has_scrolled_away() {
+        let footer = |events: usize| {
+            let diagnosis = Diagnosis {
+                problem: "n0 panicked: ".to_owned() + &"no luck ".repeat(20),
+                story: "an event\n".repeat(events),
+                ..Diagnosis::default()
+            };
+            let size = "3 operations, 3 nodes, 1 partition and 2 kills".into();
+            let search = Some(ShrinkResult { size, is_cut_short: false, reliability: None });
+            let failed = FailedRound { command: Some("make".into()), ..FailedRound::default() }
+                .with_run(ShownRun { origin: "seed 1".into(), search, diagnosis });
+            strip_str(&layout(80).footer(&failed, Some("echo.md"))).to_string()
+        };
+        let expected = "\
+            10:24:31  No verdict: n0 panicked: no luck no luck no luck no luck no luck no …\n\
+            Smallest run of seed 1: 3 operations, 3 nodes, 1 partition and 2 kills.\n\
+            To run it: make\n\
+            Hints: echo.md  Page: http://localhost:1\n";
+        assert_eq!(footer(17), expected);
+        assert_eq!(footer(18).lines().nth(1), Some("Smallest run of seed 1. Scroll up for more."));
+    }
 
     #[test]
     fn a_headline_wraps_between_words_but_not_inside_a_command() {
@@ -195,8 +256,7 @@ mod tests {
 
     #[test]
     fn a_narrow_terminal_wraps_prose_but_not_the_command() {
-        let layout =
-            ScreenLayout { columns: Some(20), time: "10:24:31".into(), address: "localhost:1" };
+        let layout = layout(20);
         let failed = FailedRound {
             notes: "All nodes restart after a write.".into(),
             command: Some("make simulate MODULE=mine SEED=1".into()),

@@ -1,26 +1,17 @@
-//! What a round does after a seed has failed: it shrinks the run, looks for a broken rule, and counts the other failures.
+//! What a round does after a run has failed: it shrinks the run, shows it, and looks for a broken rule.
 
 use std::fs;
-use std::time::Duration;
 
-use tokio::time::{Instant, timeout};
 use workbench_make::latest_failure;
 use world::error::Error;
-use world::text::counted;
 
 use super::runs::SeedRerun;
 use super::{Build, Round};
-use crate::assessment::{Diagnosis, Swept};
+use crate::assessment::{Diagnosis, FailingRun, Swept};
 use crate::command::shrinking::SHRINK_FURTHER;
 use crate::command::watch::failed_round::{FailedRound, FailurePart, ShownRun};
-use crate::command::watch::round_outcome::{
-    Observer, RoundKind, RoundOutcome, Took, count_failures,
-};
+use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took};
 use crate::command::watch::subject::WatchSubject;
-use crate::output::seed_outcome::SeedOutcome;
-
-/// How long a round counts further seeds after it has explained a failure.
-const COUNTING_TIME: Duration = Duration::from_secs(2);
 
 /// A failure whose evidence is known.
 pub(super) struct Explained<'a> {
@@ -30,58 +21,23 @@ pub(super) struct Explained<'a> {
 }
 
 impl<O: Observer> Round<'_, O> {
-    /// Shrinks and shows the sweep's failure, then resumes the sweep briefly. Repeats this if a worse failure turns up.
-    pub(super) async fn explain_and_count(
+    /// Shows a failing run of a checkpoint or of the sweep.
+    pub(super) async fn show_failure(
         &self,
-        mut failing: SeedOutcome,
-        mut swept: Swept,
+        failing: &FailingRun,
+        swept: &Swept,
         build: Option<&Build>,
     ) -> Result<RoundOutcome, Error> {
-        swept.take_unexplained();
-        let first = failing.seed;
-        // If a single run takes longer than that, counting would only keep the machine busy.
-        let is_quick = swept.took.div_f64(swept.count() as f64) < COUNTING_TIME;
-        let mut time_left = if is_quick { COUNTING_TIME } else { Duration::ZERO };
-        loop {
-            let mut explained = self.explain(&failing, build).await?;
-            let failed = &mut explained.failed;
-            self.observer.explained(failed, FailurePart::Evidence);
-
-            // After a run that would never have finished, the rule tests and the other seeds would probably hang too.
-            let should_continue = !failing.is_endless && !self.interruption.is_requested();
-            if should_continue {
-                failed.broken_rule = self.assessor().find_broken_rule().await?;
-            }
-            self.observer.explained(failed, FailurePart::Clues);
-
-            if should_continue && !time_left.is_zero() {
-                let start = Instant::now();
-                if let Ok(ended) =
-                    timeout(time_left, self.assessor().resume_sweep(&mut swept)).await
-                    && let Err(why) = ended?
-                {
-                    let failure = self.assessor().unfinished("The sweep", why);
-                    self.assessor().remember(&failure);
-                    return Ok(RoundOutcome::broken(&failure.headline(), failure.details()));
-                }
-                time_left = time_left.saturating_sub(start.elapsed());
-            }
-            if let Some(worse) = swept.take_unexplained() {
-                failing = worse;
-                continue;
-            }
-
-            if failing.seed != first {
-                failed.advice += &format!(
-                    "Seed {} fails in a worse way. Scroll up for seed {first}.\n",
-                    failing.seed
-                );
-            }
-            failed.headline = self.count(&swept, first);
-            failed.took =
-                build.map(|build| Took { building: build.took, sweeping: swept.took }.to_string());
-            return self.conclude(explained).await;
+        let mut explained = self.explain(failing, build).await?;
+        let failed = &mut explained.failed;
+        self.observer.explained(failed, FailurePart::Evidence);
+        if !self.interruption.is_requested() {
+            failed.broken_rule = self.assessor().find_broken_rule(failing).await?;
         }
+        self.observer.explained(failed, FailurePart::Clues);
+        failed.took =
+            build.map(|build| Took { building: build.took, sweeping: swept.took }.to_string());
+        self.conclude(explained).await
     }
 
     /// Shows a failure's footer, and then waits for its report.
@@ -101,37 +57,25 @@ impl<O: Observer> Round<'_, O> {
         Ok(RoundOutcome { report, ..RoundOutcome::failed(failed) })
     }
 
-    fn count(&self, swept: &Swept, first: u64) -> String {
-        let (_, failed) = swept.tally.counts();
-        let mut text = match self.subject {
-            WatchSubject::Stage(_) => count_failures(failed, swept.count(), first),
-            // Real runs end in any order, so no seed is the first.
-            WatchSubject::Program(_) => {
-                format!("Not valid: {failed} of {}.", counted(swept.count(), "run"))
-            }
-        };
-        if let skipped @ 1.. = self.seeds.saturating_sub(swept.count()) {
-            text += &format!(" Skipped {}.", counted(skipped, "seed"));
-        }
-        text
-    }
-
-    /// Finds the smallest run that fails like this seed. If that isn't possible, diagnoses the seed's whole run.
+    /// Finds the smallest run that fails in the same way. If that isn't possible, diagnoses the whole run.
     async fn explain(
         &self,
-        failing: &SeedOutcome,
+        failing: &FailingRun,
         build: Option<&Build>,
     ) -> Result<Explained<'_>, Error> {
-        let mut failed = FailedRound {
-            notes: self.assessor().notes_on_seed(failing),
-            command: Some(self.assessor().reproduce(failing.seed)),
-            ..self.failed_round(format!("Seed {} fails.", failing.seed), build)
-        };
-        if failing.is_shrinkable() || failing.error.is_none() {
+        let (outcome, flags) = (&failing.outcome, self.assessor().flags_of(failing));
+        let command = self.assessor().reproduce_run(failing);
+        let mut failed = FailedRound { command: Some(command.clone()), ..self.failed_round(build) };
+        if let Some(missed) = &failing.missed {
+            failed.background = format!("{}\n", missed.checkpoint.description);
+        }
+        failed.background += &self.assessor().notes(failing);
+
+        if outcome.is_shrinkable() || outcome.error.is_none() {
             self.announce(failing, build);
         }
-        if failing.is_shrinkable() {
-            let shrunk = self.shrink(failing.seed).await?;
+        if outcome.is_shrinkable() {
+            let shrunk = self.shrink(&flags, outcome.seed).await?;
             if shrunk.search.is_some() {
                 return self.smallest_run(failed, failing, shrunk);
             }
@@ -141,25 +85,40 @@ impl<O: Observer> Round<'_, O> {
             failed.notes += &format!("No smallest run: {}\n", shrunk.why_undiagnosed().await?);
         }
 
-        if failing.error.is_some() {
-            // The error is the evidence. A stalled run would stall again, and a real node may not crash again.
-            return Ok(without_rerun(failed, failing));
+        // An error is its own evidence. A stalled run would stall again, and a real node may not crash again.
+        let whole = |diagnosis| ShownRun { origin: failing.origin(), search: None, diagnosis };
+        if outcome.error.is_none() {
+            let mut rerun = self.rerun(&flags, outcome.seed).await?;
+            if let Some(diagnosis) = rerun.diagnosis.take() {
+                let failed = failed.with_run(whole(diagnosis));
+                return Ok(Explained { failed, rerun: Some(rerun) });
+            }
+            failed.notes +=
+                &format!("The run can't be shown: {}\n", rerun.why_undiagnosed().await?);
         }
-        self.whole_run(failed, failing, self.flags()).await
+        if outcome.is_runaway() {
+            failed.advice += &latest_failure::debugging_advice(&command);
+        }
+        Ok(Explained {
+            failed: failed.with_run(whole(Diagnosis::of_outcome(outcome))),
+            rerun: None,
+        })
     }
 
     /// Reports a failure as soon as it is found.
-    fn announce(&self, failing: &SeedOutcome, build: Option<&Build>) {
+    fn announce(&self, failing: &FailingRun, build: Option<&Build>) {
         let headline = match build {
             Some(build) => format!("{} {build}", failing.headline()),
             None => failing.headline(),
         };
-        let mut details = format!("To reproduce it: {}\n", self.assessor().reproduce(failing.seed));
+        let mut details = self.assessor().notes(failing);
+        details += &format!("To reproduce it: {}\n", self.assessor().reproduce_run(failing));
         let mut text = "The run will appear here.".to_owned();
 
         // The headline has the error's first line. The rest must not wait for a long search.
-        let is_slow = failing.is_endless || matches!(self.subject, WatchSubject::Program(_));
-        if is_slow && let Some((_, rest)) = Diagnosis::of_outcome(failing).why.split_once('\n') {
+        let outcome = &failing.outcome;
+        let is_slow = outcome.is_endless || matches!(self.subject, WatchSubject::Program(_));
+        if is_slow && let Some((_, rest)) = Diagnosis::of_outcome(outcome).why.split_once('\n') {
             rest.clone_into(&mut text);
             details += rest;
         }
@@ -170,14 +129,18 @@ impl<O: Observer> Round<'_, O> {
     fn smallest_run<'a>(
         &self,
         mut failed: FailedRound,
-        failing: &SeedOutcome,
+        failing: &FailingRun,
         mut shrunk: SeedRerun<'a>,
     ) -> Result<Explained<'a>, Error> {
+        let search = shrunk.search.take();
+        if let Some(reliability) = search.as_ref().and_then(|search| search.reliability.as_ref()) {
+            failed.advice += &format!("{reliability}\n");
+        }
         let scenario = self.latest().join("scenario.toml");
         failed.scenario = fs::read_to_string(&scenario).ok();
         if failed.scenario.is_some() {
             failed.command = Some(self.subject.keep_scenario(&scenario, self.flags())?);
-            if shrunk.search.as_ref().is_some_and(|search| search.is_cut_short)
+            if search.as_ref().is_some_and(|search| search.is_cut_short)
                 && let Some(command) = self.subject.shrink_command(self.flags())
             {
                 failed.advice += &format!("{SHRINK_FURTHER}{}\n", self.jobs.add_to(command));
@@ -186,41 +149,12 @@ impl<O: Observer> Round<'_, O> {
 
         // After Ctrl-C, a large run isn't executed again. It has the seed's kind of failure, but not its figures.
         let mut diagnosis = shrunk.diagnosis.take().unwrap_or_else(|| Diagnosis {
-            problem: failing.failure.clone().unwrap_or_default(),
-            ..Diagnosis::of_outcome(failing)
+            problem: failing.outcome.failure.clone().unwrap_or_default(),
+            ..Diagnosis::of_outcome(&failing.outcome)
         });
         shrunk.warnings.retain(|warning| !diagnosis.clues.contains(warning));
         diagnosis.clues += &shrunk.warnings.concat();
-        failed.run = Some(ShownRun { seed: failing.seed, search: shrunk.search.take(), diagnosis });
+        let failed = failed.with_run(ShownRun { origin: failing.origin(), search, diagnosis });
         Ok(Explained { failed, rerun: Some(shrunk) })
     }
-
-    /// Executes a run again that has failed with these `flags`, and adds its diagnosis to `failed`.
-    pub(super) async fn whole_run(
-        &self,
-        mut failed: FailedRound,
-        failing: &SeedOutcome,
-        flags: &[String],
-    ) -> Result<Explained<'_>, Error> {
-        let mut rerun = self.rerun(flags, failing.seed).await?;
-        let Some(diagnosis) = rerun.diagnosis.take() else {
-            failed.notes +=
-                &format!("The run can't be shown: {}\n", rerun.why_undiagnosed().await?);
-            return Ok(without_rerun(failed, failing));
-        };
-        failed.run = Some(ShownRun { seed: failing.seed, search: None, diagnosis });
-        Ok(Explained { failed, rerun: Some(rerun) })
-    }
-}
-
-/// Explains a failure with no more than the sweep knows about it.
-pub(super) fn without_rerun<'a>(mut failed: FailedRound, failing: &SeedOutcome) -> Explained<'a> {
-    if failing.is_runaway()
-        && let Some(command) = &failed.command
-    {
-        failed.advice += &latest_failure::debugging_advice(command);
-    }
-    let diagnosis = Diagnosis::of_outcome(failing);
-    failed.run = Some(ShownRun { seed: failing.seed, search: None, diagnosis });
-    Explained { failed, rerun: None }
 }

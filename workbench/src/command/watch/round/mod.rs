@@ -1,7 +1,7 @@
 //! One *round*: the work that `watch` does after each change to a Rust stage or to a program given with `--bin`.
 //!
 //! A round is an [assessment](crate::assessment), which alone decides the result. The round adds what a person wants to
-//! see: the report of a valid run, or the smallest run that fails, and how many other seeds fail too.
+//! see: the report of a valid run, or the smallest run that fails.
 
 mod explain;
 mod program;
@@ -78,12 +78,8 @@ impl<O: Observer> Round<'_, O> {
         self.setup.requirements.first_seed()
     }
 
-    fn warnings(&self, swept: &Swept) -> String {
-        swept.tally.warning_rows(|seed| self.assessor().reproduce(seed)).to_string()
-    }
-
     /// Starts the description of a failure with the clues that don't come from a run.
-    fn failed_round(&self, headline: String, build: Option<&Build>) -> FailedRound {
+    fn failed_round(&self, build: Option<&Build>) -> FailedRound {
         let mut advice = self.setup.requirements.advice();
         if let WatchSubject::Program(program) = self.subject
             && let Some(warning) = stale_program::describe(&program.node.file)
@@ -91,16 +87,16 @@ impl<O: Observer> Round<'_, O> {
             advice += &wrap("warning: ", "  ", &warning);
         }
         let compiler_output = build.map(|build| build.warnings.clone()).unwrap_or_default();
-        FailedRound { headline, advice, compiler_output, ..FailedRound::default() }
+        FailedRound { advice, compiler_output, ..FailedRound::default() }
     }
 
     /// Shows a failure that no single run has caused.
     fn without_run(&self, failure: &Failure, swept: &Swept, build: Option<&Build>) -> RoundOutcome {
-        let mut failed = self.failed_round(failure.headline(), build);
+        let mut failed = FailedRound { headline: failure.headline(), ..self.failed_round(build) };
         match failure {
             Failure::NoEvidence(_) => {
                 failed.notes = failure.details();
-                failed.advice += &self.warnings(swept);
+                failed.advice += &self.assessor().warnings(swept);
             }
             Failure::BrokenRule(output) => {
                 failed.broken_rule = Some(output.clone());
@@ -125,7 +121,11 @@ impl<O: Observer> Round<'_, O> {
             headline += &format!(" Warning: {warning}.");
         }
 
-        let text = run.text + &swept.tally.costs() + &self.warnings(swept);
+        // The first run may have had the same warnings.
+        let warnings = self.assessor().warnings(swept);
+        let is_new = |line: &&str| !run.text.contains(line);
+        let warnings: String = warnings.split_inclusive('\n').filter(is_new).collect();
+        let text = run.text + &swept.tally.costs() + &warnings;
         let next = self.setup.next.as_ref().filter(|next| next.has_same_workload);
         RoundOutcome { headline, text, next: next.map(|next| next.name.clone()), ..run }
     }

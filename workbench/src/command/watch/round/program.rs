@@ -27,9 +27,9 @@ impl<O: Observer> Round<'_, O> {
         match result {
             Ok(_) => self.show_valid_run(&swept).await,
             Err(Failure::Unfinished { output, .. }) => Ok(does_not_run(output)),
-            Err(Failure::Seed(failing)) => match failing.error {
+            Err(Failure::Run(failing)) => match failing.outcome.error {
                 Some(error) if Error::is_system_message(&error) => Ok(does_not_run(error + "\n")),
-                _ => self.explain_and_count(*failing, swept, None).await,
+                _ => self.show_failure(&failing, &swept, None).await,
             },
             Err(failure) => Ok(self.without_run(&failure, &swept, None)),
         }
@@ -56,12 +56,12 @@ impl<O: Observer> Round<'_, O> {
             return Ok(self.passed(self.valid_run(rerun).await?, swept, &took));
         };
 
-        let headline = format!("Seed {seed} was valid in the sweep, but not when it ran again.");
-        let failed = FailedRound {
-            run: Some(ShownRun { seed, search: None, diagnosis }),
-            command: Some(self.assessor().reproduce(seed)),
-            ..self.failed_round(headline, None)
-        };
+        let command = Some(self.assessor().reproduce(seed));
+        let mut failed = FailedRound { command, ..self.failed_round(None) };
+        failed.advice +=
+            &format!("Seed {seed} was valid in the sweep, but not when it ran again.\n");
+        let origin = format!("seed {seed}");
+        let failed = failed.with_run(ShownRun { origin, search: None, diagnosis });
         self.observer.explained(&failed, FailurePart::Evidence);
         self.observer.explained(&failed, FailurePart::Clues);
         self.conclude(Explained { failed, rerun: Some(rerun) }).await

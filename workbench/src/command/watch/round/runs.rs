@@ -61,10 +61,10 @@ impl<O: Observer> Round<'_, O> {
         self.start("test", from_seed(flags, seed)).await
     }
 
-    /// Shrinks a seed of the sweep. After Ctrl-C, the result is the smallest run so far.
-    pub(super) async fn shrink(&self, seed: u64) -> Result<SeedRerun<'_>, Error> {
+    /// After Ctrl-C, the result is the smallest run so far.
+    pub(super) async fn shrink(&self, flags: &[String], seed: u64) -> Result<SeedRerun<'_>, Error> {
         self.observer.doing(&format!("shrinking seed {seed}"));
-        let flags = [from_seed(self.flags(), seed), self.jobs.words()].concat();
+        let flags = [from_seed(flags, seed), self.jobs.words()].concat();
         self.interruption.set_shrinking(true);
         let shrunk = self.start("shrink", flags).await;
         self.interruption.set_shrinking(false);

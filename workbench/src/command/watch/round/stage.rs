@@ -6,15 +6,12 @@ use std::pin::pin;
 use std::time::Duration;
 
 use tokio::time::{Instant, timeout};
-use world::checker::Finding;
 use world::error::Error;
 
-use super::explain::without_rerun;
 use super::{Build, Round};
-use crate::assessment::{Assessment, CHECKPOINT_NOTE, Failure, MissedCheckpoint, ProgressListener};
+use crate::assessment::{Assessment, Failure, ProgressListener};
 use crate::command::subprocess::child::Finished;
 use crate::command::subprocess::stage_program::StageProgram;
-use crate::command::watch::failed_round::{FailedRound, FailurePart};
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took};
 
 /// A longer build probably includes the workbench, which depends on crates that a stage can reconfigure, such as tokio.
@@ -40,8 +37,7 @@ impl<O: Observer> Round<'_, O> {
                 let outcome = self.passed(first_run, &swept, &took.to_string());
                 Ok(with_rule_tests(outcome, &rule_tests))
             }
-            Err(Failure::Checkpoint(missed)) => self.explain_miss(&missed, &build).await,
-            Err(Failure::Seed(first)) => self.explain_and_count(*first, swept, Some(&build)).await,
+            Err(Failure::Run(failing)) => self.show_failure(&failing, &swept, Some(&build)).await,
             Err(failure) => Ok(self.without_run(&failure, &swept, Some(&build))),
         }
     }
@@ -63,40 +59,6 @@ impl<O: Observer> Round<'_, O> {
             fs::remove_dir_all(&store).map_err(Error::path("remove", &store))?;
         }
         Ok(())
-    }
-
-    /// Shows the run that missed a checkpoint. It isn't shrunk, because it is small already, and would no longer match
-    /// its description.
-    async fn explain_miss(
-        &self,
-        missed: &MissedCheckpoint,
-        build: &Build,
-    ) -> Result<RoundOutcome, Error> {
-        let assessor = self.assessor();
-        let failed = FailedRound {
-            notes: CHECKPOINT_NOTE.to_owned(),
-            command: Some(assessor.reproduce_miss(missed)),
-            ..self.failed_round(format!("{} is not reached.", missed.title), Some(build))
-        };
-        let mut explained = if missed.outcome.is_endless {
-            without_rerun(failed, &missed.outcome)
-        } else {
-            self.whole_run(failed, &missed.outcome, &assessor.flags_of(&missed.checkpoint)).await?
-        };
-        let failed = &mut explained.failed;
-        self.observer.explained(failed, FailurePart::Evidence);
-
-        // An unfinished server breaks rules that have nothing to do with its checkpoint. But if the nodes contradict
-        // each other, a broken rule is the likely cause.
-        if missed.outcome.failure.as_deref() == Some(Finding::CONFLICTING_CLAIMS.name()) {
-            failed.broken_rule = assessor.find_broken_rule().await?;
-        }
-        // The description would distract from a broken rule, and push the events off the screen.
-        if let (Some(run), None) = (&failed.run, &failed.broken_rule) {
-            failed.checkpoint = Some(missed.description(&run.diagnosis).to_owned());
-        }
-        self.observer.explained(failed, FailurePart::Clues);
-        self.conclude(explained).await
     }
 }
 
