@@ -65,7 +65,11 @@ impl Sandbox {
         let folder = tempfile::Builder::new().prefix("contract-").tempdir().expect("a folder");
         let sandbox = Sandbox { folder, subject };
         let this = env::current_exe().expect("the path of this program");
-        sandbox.link("Makefile", &Path::new(REPOSITORY).join("Makefile"));
+        for file in
+            ["Makefile", "workbench/scripts/forwarding.mk", "workbench/scripts/contributors.mk"]
+        {
+            sandbox.link(file, &Path::new(REPOSITORY).join(file));
+        }
         sandbox.link("target/make/program", make_program);
         sandbox.link("target/debug/workbench", Path::new(WORKBENCH));
         sandbox.link("target/debug/cargo", &this);

@@ -169,6 +169,15 @@ fn every_goal_rejects_a_variable_without_effect() {
 }
 
 #[test]
+fn the_included_files_are_found_from_another_folder_and_below_a_path_with_spaces() {
+    let folder = Folder::with_makefile();
+    folder.write("my files/Makefile", &folder.read("Makefile"));
+    for typed in ["cd echo && make -n -f ../Makefile lint", "make -n -f 'my files/Makefile' lint"] {
+        assert_contains(&folder.shell(typed).succeeds(), "cargo fmt --all --check");
+    }
+}
+
+#[test]
 fn a_stray_word_is_rejected_before_the_run_starts() {
     let folder = Folder::with_makefile();
     for (typed, word) in [

@@ -1,0 +1,45 @@
+# How the Makefile forwards a goal to the program in workbench/crates/make, and rejects mistyped goals and variables.
+# Like the Makefile, this file must work with make 3.81.
+
+# Rejects any variable on the command line. Without one, the program doesn't need to be built.
+no_variables:
+	@$(if $(typed_names),$(check_variables),:)
+
+# FLAGS can refer to a challenge, as in FLAGS='$(broadcast-3c_targets)'.
+ifneq ($(findstring $$,$(value FLAGS)),)
+include workbench/challenges.mk
+endif
+
+make_program = sh workbench/crates/make/start.sh
+run_tests = sh workbench/scripts/test.sh
+quote = '$(subst ','\'',$(1))'
+
+# Variables that are meant for other programs: Rust's tools, the C compiler, the tests and the operating system.
+c_names_ := CC CXX AR RANLIB CFLAGS CXXFLAGS CPPFLAGS LDFLAGS ARFLAGS
+foreign_names_ := CARGO% RUST% SCCACHE_% CCACHE_% CRATE_CC_% PKG_CONFIG% MIMALLOC_% INSTA_% PROPTEST_% MAKE% \
+	$(foreach name_,$(c_names_),$(name_) $(name_)_% HOST_$(name_) TARGET_$(name_)) \
+	SDKROOT DEVELOPER_DIR MACOSX_DEPLOYMENT_TARGET CPATH C_INCLUDE_PATH %LIBRARY_PATH JAVA_% \
+	PATH SHELL TMPDIR TERM BROWSER NO_COLOR CLICOLOR% %_PROXY %_proxy SSL_CERT_%
+
+# The names of the other variables on the command line. The program reads their values from the environment.
+typed_names := $(filter-out $(foreign_names_),\
+	$(foreach name_,$(.VARIABLES),$(if $(filter command,$(origin $(name_))),$(name_))))
+tested_stage = $(strip $(if $(filter STAGE,$(typed_names)),$(STAGE),$(MODULE)))
+
+# The program rejects variables that have no effect, and then executes the goal.
+forward = exec $(make_program) $@ $(make_call)
+make_call = $(foreach name,MAKECMDGOALS typed_names PWD,$(call quote,$(value $(name))))
+# If a goal has its own recipe, the program stops after checking the variables.
+check_variables = $(forward)
+
+# In `FAULTS=partition kill`, make reads `kill` as a second goal. It would complain only after a run without kills.
+# The known goals include those of a makefile that includes ours.
+known_goals = $(shell sed -n 's/^\([[:alnum:]_][^:=]*\):.*/\1/p' Makefile $(wildcard $(MAKEFILE_LIST)))
+stray_word = $(firstword $(filter-out $(known_goals),$(MAKECMDGOALS)))
+stray_word_message = `$(stray_word)` is neither a goal nor part of a variable. \
+	Write values as in MODULE=echo FAULTS=partition,kill FLAGS="--rate 10"
+reject_stray_word = $(if $(stray_word),$(error $(stray_word_message)))
+# Releases have accepted any goal that make can build beside `test`, even the name of a folder.
+warn_of_stray_word = $(if $(stray_word),$(warning $(stray_word_message)))
+# The program notes the ignored variables that it can see, but not those of a makefile that includes ours.
+warn_of_defined_flags = $(if $(filter file,$(origin FLAGS)),$(warning `make test` uses FLAGS= only from the command line))
