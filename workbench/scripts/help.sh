@@ -31,7 +31,7 @@ make progress                         show how far your stages are in the course
 make book                             build the book
 make help                             list all other commands and variables
 
-Variables for run, simulate, sweep, compare, shrink, watch and lab:
+Variables for run, simulate, sweep, compare, shrink, watch, lab and debug:
   CHALLENGE=broadcast-3c              use this challenge, not the stage's own
   SEED=1                              set the random seed, to reproduce a run
   FLAGS="--latency 100"               add flags (FLAGS=--help lists them)
@@ -53,7 +53,7 @@ Faults and randomisation, for the same commands:
                                       watch, lab, progress, shrink without SEED)
   DRAW=no                             use the challenge's flags unchanged
 
-For run, simulate, sweep, shrink and lab:
+For run, simulate, sweep, shrink, lab and debug:
   SCENARIO=scenario.toml              follow the steps in a file, such as the
                                       scenario.toml in a run's folder
 
@@ -73,7 +73,8 @@ For watch, lab and book-serve:
 More commands:
 make debug MODULE=mine AT=n1@2.392    rerun the latest failure in a debugger,
                                       and stop at that node and time
-                                      (SEED=, SCENARIO=, DEBUGGER=lldb)
+                                      (DEBUGGER=lldb)
+make debug MODULE=… SEED=4 DRAW=yes   debug that run of a sweep instead
 make lab PUZZLE=figure-8              open one of the puzzles
 make test MODULE=mine                 check that one stage meets its challenge
                                       (CHALLENGE=, SEED=, SEEDS=, FLAGS=)
