@@ -208,7 +208,8 @@ fn sequence_diagrams_match_their_runs() {
 
 #[test]
 fn the_sequence_diagram_of_3b_in_a_partition_shows_the_shrunk_run() {
-    let (_, run, _) = shrunk(&servers::named("broadcast-3b"), SHRINK_3B);
+    let (_, run, printed) = shrunk(&servers::named("broadcast-3b"), SHRINK_3B);
+    assert!(printed.contains("-> 1 operation, 2 nodes and 1 partition"), "{printed}");
     let description =
         "A partition drops the copy of a value. After the heal, n0 is still missing it.";
     let events = events(run.whole_window(), &(0..i64::MAX));

@@ -83,8 +83,6 @@ pub fn shrunk(program: &Program, command: &str) -> (Shrunk, JudgedRun, String) {
 
 #[test]
 fn shrinking_finds_what_the_pages_show() {
-    let (_, _, printed) = shrunk(&servers::named("broadcast-3b"), SHRINK_3B);
-    keep("shrink-3b.txt", &printed);
     let (found, _, printed) = shrunk(&five_tries(), SHRINK_FIVE_TRIES);
     keep("shrink-five-tries.txt", &printed);
     let file = found.case.options.render_scenario(&found.case.scenario, found.case.seed);
