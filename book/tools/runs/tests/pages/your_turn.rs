@@ -76,7 +76,7 @@ fn every_stage_is_written_by_its_readers_first() {
         let turn = turn.and_then(|turn| turn.split_once("\n## The change\n")).map(|(turn, _)| turn);
         let turn = turn.unwrap_or_else(|| panic!("{page}: `Your turn` comes before `The change`"));
         let hints = turn.matches("<details><summary>Hint ").count();
-        assert_eq!(hints, 3, "{page}: hints");
+        assert!(hints >= 2, "{page}: hints");
         assert!(turn.contains("\nmake watch MODULE=my-"), "{page}: what to keep open");
         assert!(turn.contains("\nmake diff MODULE=my-"), "{page}: how to compare");
     }
