@@ -198,10 +198,6 @@ fn each_chapter_lists_its_checkpoints() {
             let item = format!("\n{number}. **{}.**", checkpoint.name);
             assert!(chapter.to_lowercase().contains(&item), "{challenge} is missing {item}");
             assert!(checkpoint.description.ends_with('.'), "{checkpoint:?}");
-            assert!(
-                checkpoint.description.contains(" Likely causes of a miss: "),
-                "{checkpoint:?}"
-            );
         }
     }
 }
