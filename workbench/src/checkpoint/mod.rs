@@ -25,7 +25,7 @@ pub const SEEDS: u64 = 10;
 pub struct Checkpoint {
     /// The scenario's file.
     pub path: PathBuf,
-    /// The file's name in words: `first step` for `1-first-step.toml`.
+    /// The file's name in words: `first step` for `1-first-step.toml`. A first line such as `# Name: a restart` overrides it.
     pub name: String,
     /// The comment at the top of the file, which says what happens and what is required.
     pub description: String,
@@ -80,9 +80,15 @@ impl Checkpoint {
 
     fn parse(path: PathBuf, text: &str) -> Checkpoint {
         let text = text.trim_start_matches(BYTE_ORDER_MARK).trim_start();
-        let comment: Vec<&str> = text.lines().map_while(|line| line.strip_prefix("# ")).collect();
+        let mut comment: Vec<&str> =
+            text.lines().map_while(|line| line.strip_prefix("# ")).collect();
         let words = path.file_stem().unwrap_or_default().to_string_lossy().replace('-', " ");
-        let name = words.trim_start_matches(char::is_numeric).trim().to_owned();
+        let mut name = words.trim_start_matches(char::is_numeric).trim().to_owned();
+        // Users pass the file to `SCENARIO=`, so a checkpoint that gets a new name keeps its path.
+        if let Some(new_name) = comment.first().and_then(|line| line.strip_prefix("Name: ")) {
+            name = new_name.to_owned();
+            comment.remove(0);
+        }
         Checkpoint { path, name, description: comment.join(" "), is_built_in: false }
     }
 }
@@ -122,5 +128,14 @@ mod tests {
         let path = folder.path().join("1-first.toml");
         fs::write(&path, "\u{feff}# One node\r\n# fails.\r\nworkload = 'echo'\r\n").unwrap();
         assert_eq!(Checkpoint::read(path).unwrap().description, "One node fails.");
+    }
+
+    #[test]
+    fn a_name_in_the_comment_replaces_the_name_of_the_file() {
+        let parse = |text| Checkpoint::parse(PathBuf::from("1-old-name.toml"), text);
+        assert_eq!(parse("# One node fails.\n").name, "old name");
+        let renamed = parse("# Name: new name\n# One node fails.\n");
+        assert_eq!(renamed.name, "new name");
+        assert_eq!(renamed.description, "One node fails.");
     }
 }
