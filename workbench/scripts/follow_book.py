@@ -3,7 +3,8 @@
 
 For each step, it types the chapter's `make new` and `make watch`, and pastes our solution. Then `make watch`,
 `make test` and `make progress` must all say that the stage meets its challenge. If a step keeps the previous stage,
-they must also agree on the old code. Then it solves the exercises so far, and creates the servers that are wrong on
+they must also agree on the old code. After a pass, `make watch` must name the book's next page, and offer Enter only if
+the next step keeps the stage. Then the script solves the exercises so far, and creates the servers that are wrong on
 purpose. Finally, `make test` must pass. The stages are removed again, unless a check fails.
 """
 
@@ -37,6 +38,7 @@ class Step:
     challenge: str
     stage: str
     chapter: str
+    next_page: str
 
     def commands(self, goal: str) -> list[str]:
         return re.findall(rf"^make {goal} .*", self.chapter, re.MULTILINE)
@@ -49,22 +51,28 @@ class Step:
         raise Disagreement(f"the chapter on {self.challenge} has no `make {goal}`")
 
 
+def read_contents() -> list[str]:
+    """The paths of the book's pages, in order."""
+    contents = Path("book/src/SUMMARY.md").read_text()
+    return [f"book/src/{name}" for name in re.findall(r"\(([\w-]+\.md)\)", contents)]
+
+
 def read_course() -> list[Step]:
     steps = []
+    pages = read_contents()
     course = Path("book/course.toml").read_text()
     for challenge, table in re.findall(r"^([\w-]+) = \{(.*)\}", course, re.MULTILINE):
         keys = dict(re.findall(r'(\w+) = "([^"]*)"', table))
-        page = Path("book/src", keys.get("chapter", challenge) + ".md")
+        page = f"book/src/{keys.get('chapter', challenge)}.md"
         stage = keys.get("stage", f"my-{challenge}")
-        steps.append(Step(challenge, stage, page.read_text()))
+        next_page = pages[pages.index(page) + 1]
+        steps.append(Step(challenge, stage, Path(page).read_text(), next_page))
     return steps
 
 
 def pages_until(last: Step) -> str:
     """The text of the book up to a step's chapter. After the final step, it is the whole book."""
-    contents = Path("book/src/SUMMARY.md").read_text()
-    names = re.findall(r"\(([\w-]+\.md)\)", contents)
-    pages = [Path("book/src", name).read_text() for name in names]
+    pages = [Path(page).read_text() for page in read_contents()]
     if last != read_course()[-1]:
         pages = pages[: pages.index(last.chapter) + 1]
     return "\n".join(pages)
@@ -149,9 +157,17 @@ def paste_solution(challenge: str, stage: str) -> None:
     )
 
 
-def workload_of(challenge: str) -> str:
-    lines = Path("workbench/challenges.mk").read_text()
-    return str(re.findall(rf"^{challenge} += -w (\S+)", lines, re.MULTILINE)[0])
+def check_next_step(watch: Terminal, passed: Step, following: Step) -> None:
+    """Checks what `make watch` has offered since its stage met the challenge of `passed`."""
+    text = " ".join(watch.text().split())
+    _, _, offer = text.partition(f"{passed.stage} meets {passed.challenge} ")
+    if passed.next_page not in offer:
+        raise watch.failure(f"does not send the reader to {passed.next_page}")
+    keeps_stage = following.stage == passed.stage
+    if ("press Enter" in offer) != keeps_stage:
+        raise watch.failure("must offer Enter exactly where the book keeps the stage")
+    if keeps_stage and "make new" in offer:
+        raise watch.failure("offers two next steps")
 
 
 class Reader:
@@ -160,8 +176,6 @@ class Reader:
         self.seeds = f" SEEDS={seeds}" if seeds else ""
         self.created: list[str] = []
         self.watch: Terminal | None = None
-        # The stage that `make watch` tests. After Enter, it doesn't have the name that the chapter uses.
-        self.stage = ""
         # What `make watch` and `make test` have said, for each step that `make progress` has yet to confirm.
         self.unconfirmed: dict[str, bool] = {}
 
@@ -181,45 +195,45 @@ class Reader:
         run("make test")
 
     def solve(self, step: Step, previous: Step | None) -> None:
-        shares_stage = previous is not None and previous.stage == step.stage
-        if shares_stage or self.can_press_enter(step, previous):
+        if previous is not None and previous.stage == step.stage:
             # The stage is about to change, so this is the last chance to confirm its step.
             self.compare_with_progress()
             watch = self.move_on(step, previous)
             self.compare_watch_with_test(watch, step)
             self.compare_with_progress()
-            paste_solution(step.challenge, self.stage)
+            paste_solution(step.challenge, step.stage)
         else:
-            self.stop_watching()
+            self.leave(previous, step)
             self.create(step.command("new"))
-            self.stage = step.stage
-            paste_solution(step.challenge, self.stage)
+            paste_solution(step.challenge, step.stage)
             watch = self.start_watching(step)
 
         if not self.compare_watch_with_test(watch, step):
             raise watch.failure("rejects our solution")
 
-    def can_press_enter(self, step: Step, previous: Step | None) -> bool:
-        if not self.presses_enter or previous is None:
-            return False
-        return workload_of(previous.challenge) == workload_of(step.challenge)
+    def leave(self, passed: Step | None, following: Step) -> None:
+        """Stops `make watch`, which makes the rest of its output readable, and checks what it has offered."""
+        watch = self.watch
+        self.stop_watching()
+        if watch and passed:
+            check_next_step(watch, passed, following)
 
-    def move_on(self, step: Step, previous: Step | None) -> Terminal:
+    def move_on(self, step: Step, previous: Step) -> Terminal:
         """Gives the current stage the next challenge. The edit of its manifest must be announced."""
-        if self.watch and self.can_press_enter(step, previous):
+        if self.watch and self.presses_enter:
             watch = self.watch
             watch.wait_for(re.compile("press Enter"))
             print("Enter", flush=True)
             watch.press(b"\n")
         else:
-            self.stop_watching()
+            self.leave(previous, step)
             watch = self.start_watching(step)
-        watch.wait_for(re.compile(f"Edited {self.stage}/Cargo.toml"))
+        watch.wait_for(re.compile(f"Edited {step.stage}/Cargo.toml"))
         return watch
 
     def compare_watch_with_test(self, watch: Terminal, step: Step) -> bool:
         """Returns whether the stage meets the step's challenge."""
-        meets = f"{self.stage} meets {step.challenge} "
+        meets = f"{step.stage} meets {step.challenge} "
         headline = watch.wait_for(END_OF_ROUND)
         print(f"  {headline}", flush=True)
         is_met = meets in headline
@@ -227,7 +241,7 @@ class Reader:
         test = Terminal(f"make test MODULE={step.stage}{self.seeds}")
         if test.finish() != is_met or (meets in test.text()) != is_met:
             raise test.failure(f"disagrees with `{headline}`")
-        self.unconfirmed[f"{step.challenge} +{self.stage}"] = is_met
+        self.unconfirmed[f"{step.challenge} +{step.stage}"] = is_met
         return is_met
 
     def compare_with_progress(self) -> Terminal:
