@@ -26,6 +26,7 @@ impl Renderer for Pages {
         // Point mdBook's source folder at the output folder. That folder is still empty, so mdBook copies nothing. The
         // pages are already loaded, so they are rendered anyway.
         context.config.book.src = context.config.build.build_dir.clone();
+        context.book.for_each_chapter_mut(|chapter| remove_next_link(&mut chapter.content));
         HtmlHandlebars::new().render(&context)?;
         for file in files(&source)?.iter().filter(|file| file.extension() != Some("md".as_ref())) {
             let copy = context.destination.join(file.strip_prefix(&source)?);
@@ -42,5 +43,14 @@ impl Renderer for Pages {
             fs::write(page, additions::complete(&html, &source, repository.as_deref())?)?;
         }
         Ok(())
+    }
+}
+
+/// Removes the link that ends a page of the course, because the built book has its own Next button.
+fn remove_next_link(markdown: &mut String) {
+    if let Some((text, last_line)) = markdown.trim_end().rsplit_once('\n')
+        && last_line.starts_with("**Next:** [")
+    {
+        markdown.truncate(text.len());
     }
 }

@@ -89,6 +89,13 @@ fn only_a_picture_with_links_becomes_part_of_its_page() {
 }
 
 #[test]
+fn the_link_to_the_next_page_gives_way_to_the_next_button() {
+    let repository = Repository::with_page("# Page\n\nZebra.\n\n**Next:** [Yak](page.md)\n");
+    let html = fs::read_to_string(build(&repository.book(), None).unwrap()).unwrap();
+    assert!(html.contains("<p>Zebra.</p>") && !html.contains("Yak"), "{html}");
+}
+
+#[test]
 fn setup_clones_the_repository_that_the_book_was_built_for() {
     let setup = Book::here().read("book/src/setup.md").unwrap();
     let command = setup.lines().find(|line| line.starts_with("git clone ")).unwrap();

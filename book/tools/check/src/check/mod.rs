@@ -2,6 +2,7 @@
 
 mod captions;
 mod commands;
+mod next_page;
 mod notes;
 mod numbers;
 pub mod redirects;
@@ -33,7 +34,9 @@ pub fn faults(page: &str, repository: &Repository) -> Result<Vec<Fault>, String>
     let mut earlier = String::new();
     if let Some(name) = page.strip_prefix(PAGES).filter(|_| page != SUMMARY) {
         faults.extend(numbers::faults(name.trim_end_matches(".md"), &parts, repository)?);
-        let chapters = rendered::links(&repository.read(SUMMARY)?);
+        let summary = repository.read(SUMMARY)?;
+        faults.extend(next_page::fault(name, &text, &summary));
+        let chapters = rendered::links(&summary);
         if !chapters.iter().any(|chapter| chapter == name) {
             faults.push((1, "this page is not in the book: add it to SUMMARY.md".into()));
         }

@@ -61,6 +61,21 @@ fn every_page_is_in_the_summary() {
 }
 
 #[test]
+fn a_page_of_the_course_ends_with_a_link_to_the_next() {
+    let with = |page: &str, summary: &str| {
+        with_page(page).with("book/src/b.md", "").with("book/src/SUMMARY.md", summary)
+    };
+    let course = "- [A](page.md)\n\n# Electives\n\n  - [B](b.md)\n";
+    with("# A\n\n**Next:** [B](b.md)\n", course).accepted();
+    for page in
+        ["# A\n", "# A\n\n**Next:** [A](page.md)\n", "# A\n\n**Next:** [B](b.md)\n\nMore.\n"]
+    {
+        with(page, course).fails_with("end this page with the paragraph `**Next:** [B](b.md)`");
+    }
+    with("# A\n", "- [A](page.md)\n\n# Guides\n\n- [B](b.md)\n").accepted();
+}
+
+#[test]
 fn captions_of_a_replay_have_times_in_order() {
     let begin = "<!-- replay a.json -->\n\n> **Replay.** A run.\n>\n> - **4.060 s** One.\n";
     let with = |caption| with_page(&format!("{begin}> - {caption}\n"));
