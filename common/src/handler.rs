@@ -43,8 +43,11 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// ```
     fn start(self: Arc<Self>) {}
 
-    /// Handles one request. Requests are handled concurrently: while one request waits at an `.await`, later requests
-    /// can overtake it. If no request has to wait, replies are sent in the order of the requests.
+    /// Handles one request.
+    ///
+    /// A node has one thread, so its handlers and background tasks interleave only at an `.await`. The code between two
+    /// `.await`s is one atomic step. While one request waits, later requests can overtake it, and can change the
+    /// server's state. If no request has to wait, replies are sent in the order of the requests.
     ///
     /// A returned error is sent as the reply, and a panic is answered with error 13 (crash). A
     /// request without a `msg_id` is handled, but not answered.

@@ -11,8 +11,9 @@ use crate::view::check_effect;
 /// If a handler panics while it holds the lock, the value stays usable. The standard mutex would be poisoned instead,
 /// and every later `lock` would fail. The node would keep running, but could no longer serve requests.
 ///
-/// Hold the lock briefly. The compiler rejects a guard that is held across an `.await`, because the
-/// handler may continue on another thread:
+/// Never hold the lock across an `.await`. Another handler that wanted the lock would block the node's only thread, so
+/// the first handler could never continue and release it. A handler's future must be `Send`, and the guard isn't, so
+/// the compiler rejects this mistake:
 ///
 /// ```compile_fail
 /// # use common::{Handler, Mutex, Node, Result};
