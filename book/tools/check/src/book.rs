@@ -32,7 +32,7 @@ impl Book {
 
     /// The paths of the book's pages and of the repository's other Markdown documents.
     pub fn pages(&self) -> Vec<String> {
-        let others = ["README.md", "CONTRIBUTING.md", "book/stages/README.md"]
+        let others = ["README.md", "CONTRIBUTING.md", "book/README.md", "book/stages/README.md"]
             .map(str::to_owned)
             .into_iter();
         let others = others.filter(|path| self.repository.root.join(path).exists());
