@@ -20,7 +20,7 @@ pub trait Builder {
     /// Runs the build, and returns the folder that contains the programs.
     fn build(&self, build: &Build) -> Result<PathBuf, MakeError>;
 
-    /// Builds the workbench and `packages` for a run with real processes and a high `--rate`. Returns their folder.
+    /// Builds `packages` and an optimised workbench, which real processes need at a high `--rate`. Returns their folder.
     fn build_for_high_rate(&self, packages: &[&str]) -> Result<PathBuf, MakeError> {
         self.build(&Build::programs(&[&["workbench"], packages].concat()))
     }
@@ -129,6 +129,13 @@ impl Context<'_> {
     /// Builds the workbench and these packages. Returns the workbench's command, and the output folder.
     pub(super) fn workbench(&self, packages: &[&str]) -> Result<(Command, PathBuf), MakeError> {
         let folder = self.builder.build(&Build::programs(&[&["workbench"], packages].concat()))?;
+        Ok((Command::new(folder.join("workbench")), folder))
+    }
+
+    /// Like [`Context::workbench`], but for a goal that also builds a simulation. The optimised workbench shares its
+    /// libraries with the simulations, so it needs no slow build of its own.
+    pub(super) fn workbench_for_simulations(&self) -> Result<(Command, PathBuf), MakeError> {
+        let folder = self.builder.build_for_high_rate(&[])?;
         Ok((Command::new(folder.join("workbench")), folder))
     }
 

@@ -90,7 +90,7 @@ pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
     let (asked, stage, challenge) = (make.asked, make.stage()?, make.challenge()?);
     make.challenge_flags()?;
     custom_workload::require_in(make, stage, BORROW_OR_COPY)?;
-    let (mut command, folder) = make.workbench(&[])?;
+    let (mut command, folder) = make.workbench_for_simulations()?;
     command
         .args(["watch", stage, "--challenge", challenge])
         .args(asked.draws().then_some("--draw"));
@@ -137,7 +137,7 @@ pub(super) fn compare(make: &Context) -> Result<Command, MakeError> {
     let stages = [make.other_stage()?, stage];
     let advice = "name two stages that define it with MODULE= and FROM=, or choose a built-in workload with CHALLENGE=";
     stages.iter().try_for_each(|stage| custom_workload::require_in(make, stage, advice))?;
-    let (mut command, _) = make.workbench(&[])?;
+    let (mut command, _) = make.workbench_for_simulations()?;
     let seeds = make.asked.get_or(Seeds, "200");
     command.args(["compare", "--seeds", seeds, "--reproduce-with"]);
     for stage in stages {
@@ -151,7 +151,7 @@ pub(super) fn compare(make: &Context) -> Result<Command, MakeError> {
 }
 
 pub(super) fn progress(make: &Context) -> Result<Command, MakeError> {
-    let (mut command, folder) = make.workbench(&[])?;
+    let (mut command, folder) = make.workbench_for_simulations()?;
     command.arg("progress").args(make.asked.draws().then_some("--draw"));
     command.args(seeds(make.asked)).arg("--programs").arg(folder.join("examples"));
     Ok(command)

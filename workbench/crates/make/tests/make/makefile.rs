@@ -25,7 +25,7 @@ fn make_alone_fits_a_terminal_and_lists_the_stages_in_order() {
 }
 
 #[test]
-fn real_processes_at_a_high_rate_get_an_optimised_workbench() {
+fn the_workbench_is_optimised_for_a_high_rate_and_beside_simulations() {
     let folder = Folder::with_makefile();
     folder.stage("busy", "-w echo --rate 1000");
     for (typed, is_optimised) in [
@@ -40,7 +40,8 @@ fn real_processes_at_a_high_rate_get_an_optimised_workbench() {
         ("sweep BIN=node.py CHALLENGE=busy", true),
         ("shrink BIN=node.py CHALLENGE=busy", true),
         ("watch BIN=node.py CHALLENGE=busy", true),
-        ("watch MODULE=busy", false),
+        ("watch MODULE=echo", true),
+        ("progress", true),
     ] {
         folder.shell(&format!("make {typed}")).succeeds();
         let build = folder.called("bin/cargo").expect("a call of cargo");

@@ -45,13 +45,7 @@ fn assert_shared(library: &str, first: &str, later: &[&str]) {
 #[ignore = "depends on the layout of cargo's folder"]
 fn later_commands_reuse_the_first_run() {
     let first = "make run MODULE=broadcast-3c";
-    let later = [
-        "make run MODULE=echo",
-        "make run MODULE=raft-log",
-        "make watch MODULE=echo",
-        "make lab",
-        "make book-serve",
-    ];
+    let later = ["make run MODULE=echo", "make run MODULE=raft-log", "make lab", "make book-serve"];
     assert_shared("workbench-runner", first, &later);
     assert_shared("serde_json", first, &["make book"]);
 }
@@ -62,6 +56,8 @@ fn later_commands_reuse_the_first_simulation() {
     let later = [
         "make sweep MODULE=broadcast-3c",
         "make shrink MODULE=raft-log",
+        "make watch MODULE=echo",
+        "make progress",
         "make run MODULE=broadcast-3d",
         "make test",
         "make test MODULE=echo",
