@@ -203,7 +203,7 @@ impl Builder for Cargo {
 
     fn build_for_high_rate(&self, packages: &[&str]) -> Result<PathBuf, MakeError> {
         if self.last_built().is_none() {
-            print_stderr("The first build for a run at this rate takes a few minutes.");
+            print_stderr("The first build takes a few minutes.");
         }
         build::optimised_workbench(packages)
     }
