@@ -4,6 +4,7 @@
 //! the step `log` continues `election`, and the reader has solved `election` in a stage called `mine`, then `log`
 //! starts with `make new MODULE=my-log FROM=mine CHALLENGE=log`. A reader who has skipped `election` gets our stage.
 
+use std::path::Path;
 use std::{fs, io};
 
 use toml::de::{DeTable, DeValue};
@@ -14,6 +15,7 @@ use crate::invocation::Invocation;
 use crate::workspace::{PACKAGE_PREFIX, Solution, Workspace};
 
 const COURSE_FILE: &str = "book/course.toml";
+const CONTENTS_FILE: &str = "book/src/SUMMARY.md";
 const KEYS: [&str; 5] = ["stage", "chapter", "continues", "copies", "part"];
 
 /// The steps of the course, and the reader's stages.
@@ -40,6 +42,9 @@ pub struct CourseStep {
     pub copies: Option<String>,
     /// The title of the part that starts with this step.
     pub part: Option<String>,
+    /// The path of the page that follows its chapter in the book's contents. That page may have no challenge.
+    #[doc(hidden)]
+    pub next_page: Option<String>,
 }
 
 /// How far the reader has come with a step.
@@ -62,12 +67,12 @@ pub enum StepStatus<'a> {
 impl<'a> Course<'a> {
     /// Reads the course, which is empty in a workspace without the book. Fails if the file is invalid.
     pub fn read(workspace: &'a Workspace) -> Result<Course<'a>, MakeError> {
-        let path = workspace.root().join(COURSE_FILE);
-        let text = match fs::read_to_string(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
-            text => text.map_err(MakeError::path("read", &path))?,
-        };
-        let steps = parse(&text).or_else(|why| reject(&format!("{COURSE_FILE}: {why}")))?;
+        let text = read_if_present(&workspace.root().join(COURSE_FILE))?;
+        let mut steps = parse(&text).or_else(|why| reject(&format!("{COURSE_FILE}: {why}")))?;
+        let contents = read_if_present(&workspace.root().join(CONTENTS_FILE))?;
+        for step in &mut steps {
+            step.next_page = page_after(&step.chapter, &contents);
+        }
         Ok(Course { workspace, steps, solutions: workspace.solutions()? })
     }
 
@@ -262,6 +267,22 @@ impl CourseStep {
     }
 }
 
+/// The text of a file, which is empty if the file doesn't exist.
+fn read_if_present(path: &Path) -> Result<String, MakeError> {
+    match fs::read_to_string(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(String::new()),
+        text => text.map_err(MakeError::path("read", path)),
+    }
+}
+
+/// The path of the page after `chapter`, in `contents` with lines such as `- [Echo](echo.md)`.
+fn page_after(chapter: &str, contents: &str) -> Option<String> {
+    let files =
+        contents.lines().filter_map(|line| line.rsplit_once("](")?.1.trim_end().strip_suffix(')'));
+    let pages = files.map(|file| format!("book/src/{file}"));
+    pages.skip_while(|page| page != chapter).nth(1)
+}
+
 fn parse(text: &str) -> Result<Vec<CourseStep>, String> {
     let file = DeTable::parse(text).map_err(|error| error.to_string())?;
     let mut entries: Vec<_> = file.get_ref().iter().collect();
@@ -293,5 +314,6 @@ fn parse_step(challenge: &str, value: &DeValue) -> Option<CourseStep> {
         continues: continues.map(str::to_owned),
         copies: copies.map(str::to_owned),
         part: part.map(str::to_owned),
+        next_page: None,
     })
 }

@@ -59,7 +59,7 @@ impl NewStage<'_> {
     }
 
     /// Names the challenge's chapter, and the chapter's starting point if the new stage is empty instead. Warns if
-    /// the reader has pressed Enter, and then also typed the chapter's command.
+    /// the reader has moved a stage on to that challenge, and then also typed the chapter's command.
     fn chapter(&self, course: &Course) -> Option<String> {
         let step = course.step(self.challenge)?;
         let mut text = format!("The chapter on that challenge is {}.\n", step.chapter);

@@ -92,6 +92,24 @@ fn the_course_has_every_stage_in_the_order_of_the_contents() {
 }
 
 #[test]
+fn the_next_page_is_the_one_that_the_chapter_links_to_even_if_it_has_no_challenge() {
+    let folder = tutorial();
+    let next_page = |challenge| {
+        let workspace = folder.workspace();
+        Course::read(&workspace).unwrap().step(challenge).unwrap().next_page.clone()
+    };
+    assert_eq!(next_page("echo"), None, "this workspace has no contents");
+
+    folder.copy("book/src/SUMMARY.md");
+    assert_eq!(next_page("broadcast-3c").unwrap(), "book/src/snapshot-tests.md");
+    let workspace = folder.workspace();
+    for step in Course::read(&workspace).unwrap().steps() {
+        let link = step.next_page.as_ref().unwrap().replace("book/src/", "](");
+        assert!(page(&step.chapter).ends_with(&format!("{link})\n")), "{}", step.chapter);
+    }
+}
+
+#[test]
 fn a_step_continues_the_right_server_whatever_its_name() {
     let folder = tutorial();
     let new = |command| create(&folder.workspace(), command);
@@ -129,7 +147,7 @@ fn a_stage_counts_for_its_step_and_for_those_that_it_continues() {
 }
 
 #[test]
-fn enter_keeps_the_credit_for_a_step_that_the_next_does_not_continue() {
+fn a_kept_stage_keeps_the_credit_for_a_step_that_the_next_does_not_continue() {
     let folder = tutorial();
     create(&folder.workspace(), "make new MODULE=mine FROM=broadcast-3e");
     let note = move_on(&folder.workspace(), "mine", "broadcast-overload", Some("broadcast-3e"));
@@ -222,7 +240,7 @@ fn only_a_later_step_of_the_same_stage_changes_its_challenge() {
 }
 
 #[test]
-fn a_chapters_name_means_the_stage_that_was_kept_with_enter() {
+fn a_chapters_name_means_the_stage_that_was_kept_instead() {
     let folder = tutorial();
     create(&folder.workspace(), "make new MODULE=my-backup-async FROM=backup-sync");
     let copied = folder.does("make new MODULE=next FROM=my-backup-sync CHALLENGE=backup-views");
