@@ -24,8 +24,8 @@ MAX_SILENCE_SECONDS = 900
 
 ESCAPE_SEQUENCE = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 END_OF_ROUND = re.compile(
-    r"^\d\d:\d\d:\d\d  .*( meets | passes |not valid;|not reached|not compile|not finish"
-    r"|All runs are valid|No run failed|has no verdict)"
+    r"^\d\d:\d\d:\d\d  .*( meets | passes |Invalid: |Unknown: |No verdict: "
+    r"|not compile|not finish|All runs are valid|No run failed)"
 )
 
 

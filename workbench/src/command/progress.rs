@@ -79,7 +79,17 @@ fn next(course: &Course, first_open: Option<&CourseStep>, completed: &[(&str, &s
     match first_open {
         Some(step) => {
             let basis = completed.iter().find(|(_, met)| step.continues.as_deref() == Some(met));
-            format!("Next: {}\nRead: {}\n", course.command(step, basis.copied()), step.chapter)
+            let mut pages = step.chapter.clone();
+            // The book may have pages without a challenge between two chapters.
+            let previous =
+                course.steps().iter().take_while(|other| other.challenge != step.challenge).last();
+            if course.status(step) == StepStatus::NotStarted
+                && let Some(first) = previous.and_then(|previous| previous.next_page.as_ref())
+                && *first != pages
+            {
+                pages = format!("from {first} to {pages}");
+            }
+            format!("Next: {}\nRead: {pages}\n", course.command(step, basis.copied()))
         }
         None if course.steps().is_empty() => String::new(),
         None => "You have completed the course.\n".to_owned(),

@@ -24,6 +24,7 @@ crate::tests![
     a_save_during_a_build_cancels_the_build,
     a_stage_that_meets_its_challenge_can_continue_to_the_next,
     enter_continues_to_the_next_challenge,
+    only_the_button_keeps_a_stage_that_the_book_leaves_behind,
     the_first_missed_checkpoint_is_explained_and_fails_the_challenge,
     a_challenge_is_met_only_if_no_rule_test_fails,
     a_failing_sweep_also_shows_a_broken_rule,
@@ -505,6 +506,21 @@ fn enter_continues_to_the_next_challenge() {
     let is_next = || (watch.state()["title"] == "my-stage under large").then_some(());
     wait_until("the next challenge", is_next);
     watch.end();
+}
+
+fn only_the_button_keeps_a_stage_that_the_book_leaves_behind() {
+    let (_keyboard, terminal) = open_terminal();
+    let watch =
+        Watch::of(launcher("forwards", "--challenge my-stage --draw").with(|command, folder| {
+            fs::create_dir(folder.join("book")).expect("a folder");
+            let course = "small = {}\nlarge = { continues = 'small' }\n";
+            fs::write(folder.join("book/course.toml"), course).expect("a file");
+            command.stdin(terminal)
+        }));
+    assert_eq!(watch.wait_for("valid")["next"], "large");
+    let Finished { stdout, stderr, .. } = watch.end();
+    assert!(stdout.contains("make new MODULE=my-large"), "{stdout}");
+    assert!(!stderr.contains("Enter"), "{stderr}");
 }
 
 fn valid_runs_that_may_mislead_say_so() {

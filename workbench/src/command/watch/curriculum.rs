@@ -25,10 +25,12 @@ pub struct NextChallenge {
     pub name: String,
     /// The command that starts this challenge. `None` if the user keeps their stage or program.
     pub command: Option<String>,
-    /// Whether the watched server can continue to it with Enter, even if the chapter starts another stage.
+    /// Whether the watched server can continue to it with the page's button, even if the chapter starts another stage.
     pub has_same_workload: bool,
     /// The path of its chapter, if it is part of the course.
     pub chapter: Option<String>,
+    /// The path of the book's next page, if that comes before the chapter.
+    pub earlier_page: Option<String>,
 }
 
 impl Curriculum {
@@ -66,6 +68,7 @@ impl Curriculum {
                 has_same_workload: listed.workload() == met.workload(),
                 command: (next.stage != step.stage).then(|| command.to_string()),
                 chapter: Some(next.chapter.clone()),
+                earlier_page: step.next_page.clone().filter(|page| *page != next.chapter),
             });
         }
         let next = next_challenge(challenges, &met.name)?;
@@ -75,6 +78,7 @@ impl Curriculum {
             has_same_workload,
             command: (!has_same_workload).then(|| self.command_for(next, challenges)),
             chapter: course.step(&next.name).map(|step| step.chapter.clone()),
+            earlier_page: None,
         })
     }
 
@@ -166,6 +170,7 @@ mod tests {
         for (parent, name, text) in [
             ("workbench", "challenges.mk", "a = -w echo\nb = -w echo --rate 9\nc = -w kafka\n"),
             ("book", "course.toml", "a = {}\nb = { continues = 'a' }\nc = {}\n"),
+            ("book/src", "SUMMARY.md", "[A](a.md)\n[B](b.md)\n[Review](review.md)\n[C](c.md)\n"),
             (stage, "Cargo.toml", &manifest),
             (&format!("{stage}/tests"), "challenge.rs", ""),
         ] {
@@ -187,6 +192,12 @@ mod tests {
         assert_eq!(next.command.unwrap(), "make new MODULE=my-b FROM=mine CHALLENGE=b");
         assert!(next.has_same_workload);
         assert!(!after("b", "mine").has_same_workload);
+    }
+
+    #[test]
+    fn a_page_between_two_chapters_is_not_skipped() {
+        assert_eq!(after("a", "mine").earlier_page, None);
+        assert_eq!(after("b", "mine").earlier_page.unwrap(), "book/src/review.md");
     }
 
     #[test]

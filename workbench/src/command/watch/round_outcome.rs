@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use super::curriculum::NextChallenge;
 use super::failed_round::{FailedRound, FailurePart, ShownRun};
 
 /// A round's result so far, ready to display.
@@ -17,8 +18,8 @@ pub struct RoundOutcome {
     pub failure: Option<FailedRound>,
     /// The HTML report of the run to show, if there is one.
     pub report: Option<Vec<u8>>,
-    /// The name of the next challenge, if the user can move on to it.
-    pub next: Option<String>,
+    /// The next challenge, if the server can move on to it.
+    pub next: Option<NextChallenge>,
     /// Whether the operating system failed to start the program. If so, retrying the round may succeed.
     pub may_be_transient: bool,
 }

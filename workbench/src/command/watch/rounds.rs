@@ -16,7 +16,7 @@ use world::text::{quoted, wrap};
 
 use super::authors::Change;
 use super::changes::{FileChanges, announcement};
-use super::curriculum::Curriculum;
+use super::curriculum::{Curriculum, NextChallenge};
 use super::enter::on_enter;
 use super::failed_round::{FailedRound, FailurePart};
 use super::interruption::Interruption;
@@ -98,7 +98,7 @@ impl Watch {
             WatchPage::serve(server, self.lab.is_some(), self.begins_in_lab)?;
         if self.terminal.has_stdin {
             let page = page.clone();
-            on_enter(move || page.request_next())?;
+            on_enter(move || page.press_enter())?;
         }
         let (changes, when) = self.subject.watch();
 
@@ -193,10 +193,10 @@ impl Watch {
     }
 
     fn offer_next_challenge(&self, outcome: &RoundOutcome) {
-        let Some(next) = &outcome.next else { return };
+        let Some(NextChallenge { name, command: None, .. }) = &outcome.next else { return };
         let enter = if self.terminal.has_stdin { "Enter, or " } else { "" };
         let offer =
-            format!("To continue to {next} with this server, press {enter}the button on the page.");
+            format!("To continue to {name} with this server, press {enter}the button on the page.");
         print_stderr(wrap("", "", &offer).trim_end());
     }
 

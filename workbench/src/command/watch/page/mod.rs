@@ -62,6 +62,9 @@ struct Shown {
     next: Option<String>,
     /// The token that the page must send with its requests. Each `make watch` process has a different one.
     token: String,
+    /// Whether the book keeps the stage for `next`. Otherwise, only the page's button continues, and Enter doesn't.
+    #[serde(skip)]
+    keeps_stage: bool,
     #[serde(skip)]
     report: Vec<u8>,
 }
@@ -130,7 +133,8 @@ impl WatchPage {
         shown.clues = strip_str(clues.trim_end()).to_string();
         shown.command = command;
         shown.smallest = failure.as_ref().and_then(|failed| failed.scenario.clone());
-        shown.next.clone_from(next);
+        shown.next = next.as_ref().map(|next| next.name.clone());
+        shown.keeps_stage = next.as_ref().is_some_and(|next| next.command.is_none());
         let report = report.clone().unwrap_or_default();
         if report != shown.report || shown.report_version.is_none() {
             shown.report_version = shown.text.is_none().then_some(shown.version);
@@ -138,8 +142,14 @@ impl WatchPage {
         }
     }
 
+    pub fn press_enter(&self) {
+        if self.shown.lock().keeps_stage {
+            self.request_next();
+        }
+    }
+
     /// Asks to continue to the next challenge, if there is one.
-    pub fn request_next(&self) {
+    fn request_next(&self) {
         if let Some(next) = self.shown.lock().next.clone() {
             // If the channel is full, a request is already pending, so this request can be dropped.
             let _ = self.next_requests.try_send(next);

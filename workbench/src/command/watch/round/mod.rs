@@ -127,14 +127,18 @@ impl<O: Observer> Round<'_, O> {
         let warnings: String = warnings.split_inclusive('\n').filter(is_new).collect();
         let text = run.text + &swept.tally.costs() + &warnings;
         let next = self.setup.next.as_ref().filter(|next| next.has_same_workload);
-        RoundOutcome { headline, text, next: next.map(|next| next.name.clone()), ..run }
+        RoundOutcome { headline, text, next: next.cloned(), ..run }
     }
 
-    /// Sentences that name the next challenge and its chapter, if there is one.
+    /// Sentences that name the next step: the book's next page, and the challenge that it sets.
     fn what_is_next(&self) -> String {
-        let Some(NextChallenge { name, command, chapter, .. }) = &self.setup.next else {
+        let Some(NextChallenge { name, command, chapter, earlier_page, .. }) = &self.setup.next
+        else {
             return String::new();
         };
+        if let Some(page) = earlier_page {
+            return format!(" Next: read {page}.");
+        }
         let mut text = match (command, self.subject) {
             (None, _) => format!(" Next: {name}."),
             (Some(command), WatchSubject::Stage(_)) => {
