@@ -10,6 +10,7 @@ use runner::cluster::tasks::Program;
 use workbench::Stage;
 use workbench::checkpoint::{Checkpoint, SEEDS};
 use workbench::options::Options;
+use workbench::shrink::shrink;
 use world::plan::scenario::ScenarioFile;
 
 use super::design::twisted;
@@ -28,6 +29,25 @@ fn run(program: &Program, checkpoint: &Checkpoint, seeds: u64) -> Result<(), Str
     book_runs::workloads::define_all();
     let options = Options::of_scenario(ScenarioFile::open(&checkpoint.path).unwrap()).unwrap();
     sweep(program, &options, 1..=seeds)
+}
+
+/// A server that misses the first checkpoint.
+fn starting_server(challenge: &str) -> Program {
+    match challenge {
+        "heartbeat" => gives_up_on_peers(challenge),
+        "heartbeat-gossip" => named("heartbeat"),
+        "kafka-5b" | "kafka-5c" => named("kafka-5a"),
+        "txn-6b" | "txn-6c" => retries_every_few_seconds(),
+        "causal-broadcast" => named("broadcast-3c"),
+        "paxos" => named("quorum"),
+        "backup-views" => named("backup-sync"),
+        "raft-log" => named("raft-replication"),
+        "raft-leadership" => named("raft-dedup"),
+        "raft-reads" => named("raft-leadership"),
+        "raft-snapshots" => named("raft-sessions"),
+        "raft-membership" => named("raft-snapshots"),
+        _ => named("echo"),
+    }
 }
 
 /// For each checkpoint but the last, a server that has only the rules so far.
@@ -106,27 +126,41 @@ fn a_server_with_the_rules_so_far_reaches_its_checkpoint_but_not_the_next() {
             assert_eq!(checkpoints, [], "{challenge} needs partial servers");
             continue;
         };
-        let start = match *challenge {
-            "heartbeat" => gives_up_on_peers(challenge),
-            "heartbeat-gossip" => named("heartbeat"),
-            "kafka-5b" | "kafka-5c" => named("kafka-5a"),
-            "txn-6b" | "txn-6c" => retries_every_few_seconds(),
-            "causal-broadcast" => named("broadcast-3c"),
-            "paxos" => named("quorum"),
-            "backup-views" => named("backup-sync"),
-            "raft-log" => named("raft-replication"),
-            "raft-leadership" => named("raft-dedup"),
-            "raft-reads" => named("raft-leadership"),
-            "raft-snapshots" => named("raft-sessions"),
-            "raft-membership" => named("raft-snapshots"),
-            _ => named("echo"),
-        };
-        let servers = [start].into_iter().chain(partial).chain([named(challenge)]);
+        let servers =
+            [starting_server(challenge)].into_iter().chain(partial).chain([named(challenge)]);
         for (expected, server) in servers.enumerate() {
             let mut runs = checkpoints.iter().map(|one| run(&server, one, SEEDS)).enumerate();
             let missed = runs.find(|(_, result)| result.is_err());
             if missed.as_ref().map_or(checkpoints.len(), |(index, _)| *index) != expected {
                 surprises.push(format!("{challenge}: server {expected} misses {missed:?}"));
+            }
+        }
+    }
+    assert!(surprises.is_empty(), "{surprises:#?}");
+}
+
+/// `make watch` shrinks a missed checkpoint, and readers test their fix with the result.
+#[test]
+fn a_shrunk_checkpoint_fails_with_its_server_and_passes_with_our_stage() {
+    book_runs::workloads::define_all();
+    let mut surprises = vec![];
+    for (challenge, _) in STAGES {
+        let servers = partial_servers(challenge).into_iter().flatten();
+        let servers = [starting_server(challenge)].into_iter().chain(servers);
+        for (server, checkpoint) in servers.zip(checkpoints(challenge)) {
+            let scenario = ScenarioFile::open(&checkpoint.path).unwrap();
+            let options = Options::of_scenario(scenario).unwrap();
+            let fails = |seed: &u64| sweep(&server, &options, *seed..=*seed).is_err();
+            let seed = (1..=SEEDS).find(fails).unwrap();
+            let shrunk = shrink(&server, &options, seed, |_, _| true).unwrap();
+            let smallest = shrunk.options(&options, seed).unwrap();
+
+            let seeds = shrunk.case.seed..=shrunk.case.seed;
+            if sweep(&server, &smallest, seeds.clone()).is_ok() {
+                surprises.push(format!("{challenge}, {}: its server passes", checkpoint.name));
+            }
+            if let Err(why) = sweep(&named(challenge), &smallest, seeds) {
+                surprises.push(format!("{challenge}, {}: our stage: {why}", checkpoint.name));
             }
         }
     }
