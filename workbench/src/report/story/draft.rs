@@ -331,7 +331,8 @@ impl<'a> Source<'a> {
         let (all, window) = (&self.messages, self.message_window);
         let symptoms = if self.is_about_value { &[][..] } else { &self.symptoms };
         let (mut lines, remark) = if style == Style::Plain {
-            let leading = leading_messages(all, symptoms, MAX_MESSAGES);
+            let distinct = messages::without_final_repeats(all, self.history);
+            let leading = leading_messages(&distinct, symptoms, MAX_MESSAGES);
             messages::lines(all, window, self.history, &leading)
         } else {
             let mut causes = all.clone();
