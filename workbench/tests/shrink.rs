@@ -115,8 +115,9 @@ fn a_busy_final_phase_does_not_hide_earlier_messages_in_a_story() {
         Options { concurrency: Concurrency::PerNode(8), ..shrunk.options(&options, seed).unwrap() };
     let run = judge_run(program, &options, shrunk.case.seed).unwrap();
     let story = story(&run.whole_window(), &run.recording.history);
-    let sends = story.matches("{\"type\":\"send\",\"key\":").count();
+    let sends = story.matches("n0 -> n1 send key:").count();
     assert!(sends >= 2, "the message was sent again:\n{story}");
+    assert_eq!(story.matches("n0 -> n1 poll ").count(), 1, "{story}");
     assert!(story.contains("delivered messages between nodes"), "{story}");
     assert!(story.contains(", answered at 0.1"), "{story}");
 }

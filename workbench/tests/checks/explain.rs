@@ -193,10 +193,10 @@ fn a_node_that_retries_is_not_said_to_have_given_up() {
             "n0 -> n1 at 1.000 s, lost by the network at 4.000 s",
             "n0 -> n1 at 2.000 s, lost by the network at 4.000 s; its last attempt in this",
             "run",
-            "n0 -> n1 at 2.000 s, duplicated by the network, lost by the network at 4.000",
-            "s; its last attempt in this run",
-            "n0's last 2 attempts to reach n1 were 1.000 s apart, and the read came 28.000",
-            "s later",
+            "n0 -> n1 at 2.000 s, duplicated by the network, lost by the network at",
+            "4.000 s; its last attempt in this run",
+            "n0's last 2 attempts to reach n1 were 1.000 s apart, and the read came",
+            "28.000 s later",
         ]
     );
 }

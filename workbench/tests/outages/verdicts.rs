@@ -85,7 +85,7 @@ fn the_summary_shows_what_a_kill_lost() {
 }
 
 #[test]
-fn the_explanation_says_whether_a_copy_was_sent_before_the_kill() {
+fn the_explanation_says_if_no_copy_was_sent_before_the_kill() {
     for (kill, is_said) in [(0.09, true), (0.11, false)] {
         let scenario = format!(
             "workload = 'broadcast'\nnode-count = 2\nlatency = 50
@@ -93,7 +93,7 @@ fn the_explanation_says_whether_a_copy_was_sent_before_the_kill() {
         );
         let run = run(server("values::KEEPS_ALL_IN_MEMORY"), &scenario);
         let why = run.explanation().paragraphs(&[]).next().unwrap();
-        assert_eq!(why.lines[0].contains("before it had sent a copy"), is_said, "{why:?}");
+        assert_eq!(why.lines.concat().contains("never sent to n1"), is_said, "{why:?}");
     }
 }
 

@@ -175,7 +175,7 @@ fn a_failure_names_its_race_and_blames_no_partition() {
     let note = "\"unusual values\", a case that Maelstrom doesn't have. Requests have";
     let finished = ends(finished, Some(255), &["1 valid", note]);
     assert!(!finished.stdout.contains("partition"), "{}", finished.stdout);
-    assert!(stored(&finished, "report.html").contains("which Maelstrom"));
+    assert!(stored(&finished, "report.html").contains("a case that Maelstrom"));
 }
 
 fn a_second_init_ok_gets_a_warning_about_maelstrom() {

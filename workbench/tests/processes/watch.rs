@@ -271,7 +271,7 @@ fn every_save_is_built_and_swept_and_shown() {
         finished.stdout
     );
     let command = " test --scenario target/watch/my-stage.toml\n";
-    assert_in_order(&finished.stdout, &["\nWhy value 0 was lost\n", " not valid; ", command]);
+    assert_in_order(&finished.stdout, &["\nWhy value 0 was lost\n", "  Invalid: ", command]);
     assert!(
         finished.folder.path().join("target/watch/my-stage.toml").exists(),
         "it outlasts the fix"
@@ -419,7 +419,7 @@ fn a_stall_is_shown_once_and_not_run_again() {
     assert_in_order(state["text"].as_str().expect("the error"), &["a blocking call"]);
     assert_eq!(fs::read_to_string(watch.folder.join("commands")).expect("a file"), "outcomes\n");
     let stdout = watch.end().stdout;
-    assert_eq!(stdout.matches("hardly anything happened").count(), 1, "{stdout}");
+    assert_eq!(stdout.matches("This happened").count(), 1, "{stdout}");
 }
 
 /// The user's end and the program's end of a new terminal.

@@ -69,17 +69,10 @@ fn is_true(facts: &Facts, explained: &Explained, line: &str) -> Option<bool> {
         let nodes = never.trim_end_matches(" never got it");
         return Some(names(nodes).into_iter().all(never_got) && is_true(facts, explained, first)?);
     }
-    if let Some([first, rest]) = scan("{} and was killed at {}", line) {
-        let time = rest.trim_end_matches(", before it had sent a copy");
+    if let Some([first, time]) = scan("{} and was killed at {}", line) {
         let killed = facts.kill(&invocation.node, time)?.at;
-        let has_left = facts.messages.iter().any(|sent| {
-            let is_copy = sent.src == invocation.node
-                && !sent.dest.starts_with('c')
-                && contains_value(sent, value);
-            is_copy && (invocation.started..=killed).contains(&sent.sent)
-        });
         let is_after = invocation.answer.as_ref()?.0 <= killed;
-        return Some(is_true(facts, explained, first)? && is_after && (time == rest || !has_left));
+        return Some(is_true(facts, explained, first)? && is_after);
     }
     let read_without = |node, time| {
         last_read(node).filter(|read| read.started.to_string() == time && !has(read, value))
@@ -142,12 +135,9 @@ fn is_true(facts: &Facts, explained: &Explained, line: &str) -> Option<bool> {
     if let Some([nodes]) = scan("it was never sent to {}", line) {
         return Some(names(nodes).iter().all(|node| copies(node).is_empty()));
     }
-    if let Some([nodes]) =
-        scan("no message to {} contains it, unless the nodes encode their values", line)
-    {
-        let is_named =
-            |copy: &&Message| copy.body["bits"].is_null() && copy.body.to_string().contains(value);
-        return Some(!names(nodes).iter().any(|node| copies(node).iter().any(is_named)));
+    if let Some([nodes]) = scan("it is not in the last read of {}", line) {
+        let is_missing = |node: &String| last_read(node).is_some_and(|read| !has(read, value));
+        return Some(names(nodes).iter().all(is_missing));
     }
     if let Some([node, then, now]) = scan("{} returned it in a read at {}, but not at {}", line) {
         let returned = |time: &str, is_there: bool| {
@@ -251,7 +241,7 @@ fn values_in_strings_are_not_called_unsent() {
         "{packed:#?}"
     );
     let coded = sentences(Program::of::<Packed<true>>(), partitioned);
-    assert!(coded.iter().any(|line| line.contains("unless the nodes encode")), "{coded:#?}");
+    assert!(coded.iter().any(|line| line.contains("not in the last read")), "{coded:#?}");
     let is_denied = |line: &String| line.contains("never got") || line.contains("never sent to");
     assert!(!coded.iter().any(is_denied), "{coded:#?}");
 }
