@@ -24,7 +24,11 @@ if [ ! -x "$link_" ] || [ -n "$(find -L workbench/crates/make/src workbench/crat
     # Without quotes, for CARGO="cargo +nightly".
     built_=$(${CARGO:-cargo} build --package workbench-make --profile make --message-format json-render-diagnostics)
     mkdir -p "${link_%/*}"
-    ln -sf "$(printf '%s\n' "$built_" | sed -n 's/.*"executable":"\([^"]*\)".*/\1/p')" "$link_"
+    program_=$(printf '%s\n' "$built_" | sed -n 's/.*"executable":"\([^"]*\)".*/\1/p')
+    # With an absolute link, a copy of this clone would run the original's program.
+    target_=$(CDPATH='' cd "${link_%/make/*}" && pwd -P)
+    case $program_ in "$target_"/*) program_=../${program_#"$target_"/} ;; esac
+    ln -sf "$program_" "$link_"
     touch -c "$link_"
 fi
 exec "$link_" "$@"
