@@ -2,11 +2,12 @@
 
 use std::process::ExitCode;
 
+use clap::Subcommand;
 use common::Handler;
 use runner::cluster::tasks::Program;
 
 use super::dispatch::workbench;
-use super::stage::simulate_program;
+use super::stage::{SimulateCommand, simulate_program};
 use crate::custom::{Workload, registry};
 use crate::options::words::has;
 
@@ -23,6 +24,6 @@ fn simulate_or_run(program: Program) -> ExitCode {
     let words: Vec<String> =
         std::env::args_os().skip(1).map(|word| word.display().to_string()).collect();
     let command = words.first().map_or("", String::as_str);
-    let is_simulated = ["test", "sweep", "shrink", "outcomes", "assess", "lab"].contains(&command);
-    if is_simulated && !has(&words, "--bin") { simulate_program(program) } else { workbench() }
+    let is_simulated = SimulateCommand::has_subcommand(command) && !has(&words, "--bin");
+    if is_simulated { simulate_program(program) } else { workbench() }
 }

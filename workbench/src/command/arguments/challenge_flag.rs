@@ -45,10 +45,10 @@ fn optional_workload(flag: Arg) -> Arg {
     }
 }
 
-/// Whether this module expands `--challenge` for `command`. The `watch` command does its own expansion, because it can
-/// switch to another challenge while it runs.
+/// Whether this module expands `--challenge` for `command`, as it does if the command takes the flags of a run. The
+/// `watch` command does its own expansion, because it can switch to another challenge while it runs.
 pub(super) fn expands(command: &Command) -> bool {
-    matches!(command.get_name(), "test" | "sweep" | "shrink" | "outcomes")
+    command.get_name() != "watch" && command.get_arguments().any(|flag| flag.get_id() == "rate")
 }
 
 /// If `--challenge` is given, inserts that challenge's flags into `words`.

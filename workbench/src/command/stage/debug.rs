@@ -37,7 +37,7 @@ const SYNC_MILLIS: i64 = 5;
 /// Simulates one run in a debugger
 #[derive(Args)]
 #[command(args_override_self = true)]
-pub(super) struct DebugArguments {
+pub struct DebugArguments {
     /// The folder of the server's code
     #[arg(long, hide = true)]
     sources: PathBuf,

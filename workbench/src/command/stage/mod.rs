@@ -44,7 +44,7 @@ use crate::store::size::print_hint;
 /// Simulates a cluster of this stage's servers, in virtual time
 #[derive(Parser)]
 #[command(max_term_width = HELP_WIDTH)]
-enum SimulateCommand {
+pub(super) enum SimulateCommand {
     Test(Box<SimulateArguments>),
     Sweep(Box<SweepArguments>),
     Shrink(Box<ShrinkArguments>),
@@ -64,7 +64,7 @@ enum SimulateCommand {
 /// Simulates one run, and judges it
 #[derive(Args)]
 #[command(args_override_self = true)]
-struct SimulateArguments {
+pub(super) struct SimulateArguments {
     #[command(flatten)]
     test_count: NoTestCount,
 
