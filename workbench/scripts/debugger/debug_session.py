@@ -14,8 +14,10 @@ from pathlib import Path
 from typing import Literal
 
 STOP_FUNCTION = "workbench_stop"
+# The thread's name starts with this if the running task is from `tokio::spawn`.
+NO_NODE = "?@"
 ENTRY = re.compile(r"(\basync\s+fn\b[^{]*|\bfn\s+init\b[^{]*|\basync\s+(move\s*)?)\{")
-ENTRY_FUNCTION = re.compile(r"async_|closure|::init\b")
+ENTRY_FUNCTION = re.compile(r"^(?!.*\bdrop_(in_place|glue)).*(async_|closure|::init\b)")
 # `step` doesn't enter these crates.
 LIBRARIES = "^<?(core|std|alloc|tokio|serde|serde_core|serde_json|common)::"
 # The contents of these types would bury the reader's variables, and some of them crash gdb.
@@ -26,6 +28,7 @@ OPAQUE_TYPES = r"^(tokio::(runtime|task|sync::(notify|oneshot|mpsc)|time::(sleep
 class Position:
     """Where the program has stopped."""
 
+    # A node and a time, such as `n1@2.392`.
     thread: str
     function: str
     file: Path
@@ -39,6 +42,7 @@ class Session:
         self.program: str = settings["program"]
         self.arguments: list[str] = settings["arguments"]
         self.node: str = settings["node"]
+        self.seconds: float | None = settings["seconds"]
         self.sources: Path = (self.root / settings["sources"]).resolve()
         self.entries = find_entries(self.sources)
 
@@ -47,13 +51,24 @@ class Session:
 
     def next_move(self, position: Position) -> Literal["continue", "next", "stop"]:
         if (
-            not position.thread.startswith(f"{self.node}@")
+            not position.thread.startswith((f"{self.node}@", NO_NODE))
             or not self.is_own(position.file)
             or not ENTRY_FUNCTION.search(position.function)
         ):
             return "continue"
         is_entry = (position.file.resolve(), position.line) in self.entries
         return "next" if is_entry else "stop"
+
+    def describe_stop(self, position: Position) -> str:
+        text = f"Stopped at {position.thread}."
+        time = re.search(r"@(-?[0-9.]+)$", position.thread)
+        if time is None or self.seconds is None:
+            return text
+        if float(time[1]) > self.seconds:
+            return f"{text} That is later than AT=, because {self.node} ran none of your code in between."
+        if float(time[1]) < self.seconds:
+            return f"{text} That is earlier than AT=, because code runs before its effects show, as with a disk sync."
+        return text
 
     def never_reached(self) -> str:
         return f"The run has ended, and {self.node} ran none of your code after that time. Choose an earlier AT=."

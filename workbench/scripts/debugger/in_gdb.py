@@ -25,7 +25,8 @@ session = Session()
 def position_of(frame: gdb.Frame) -> Position:
     line = frame.find_sal()
     file = Path(line.symtab.fullname() if line.symtab else "")
-    return Position(gdb.selected_thread().name, frame.name() or "", file, line.line)
+    thread = gdb.selected_thread().name or ""
+    return Position(thread, frame.name() or "", file, line.line)
 
 
 def quietly(command: str) -> None:
@@ -44,9 +45,13 @@ def enter_own_code() -> None:
     try:
         while gdb.selected_inferior().pid:
             position = position_of(gdb.selected_frame())
-            move = "stop" if is_interrupted else session.next_move(position)
-            if move == "stop":
+            if is_interrupted:
                 print(f"\nStopped at {position.thread}.")
+                gdb.execute("frame")
+                return
+            move = session.next_move(position)
+            if move == "stop":
+                print(f"\n{session.describe_stop(position)}")
                 gdb.execute("frame")
                 return
             quietly(move)
@@ -104,7 +109,7 @@ scripts = rust_scripts()
 sys.path.append(str(scripts))
 for command in [
     f"add-auto-load-safe-path {scripts}",
-    f"directory {scripts}",
+    f"directory {shlex.quote(str(scripts))}",
     "set breakpoint pending on",
     "set confirm off",
     "set pagination off",

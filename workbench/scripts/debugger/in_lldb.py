@@ -29,8 +29,15 @@ def enter_own_code(session: Session, target: lldb.SBTarget) -> bool:
     process = target.GetProcess()
     while process.GetState() == lldb.eStateStopped:
         thread = process.GetSelectedThread()
-        move = session.next_move(position_of(thread))
-        if move == "stop" or thread.GetStopReason() == lldb.eStopReasonSignal:
+        if thread.GetStopReason() in (
+            lldb.eStopReasonSignal,
+            lldb.eStopReasonException,
+        ):
+            return True
+        position = position_of(thread)
+        move = session.next_move(position)
+        if move == "stop":
+            print(session.describe_stop(position))
             return True
         if move == "next":
             thread.StepOver()

@@ -6,10 +6,11 @@ use std::sync::OnceLock;
 pub use intercept::threads::{set_name as set_thread_name, workbench_stop};
 use world::time::Time;
 
-/// A step that is about to start.
+/// A step that is about to start, or the time between two steps.
 #[derive(Debug, Clone, Copy)]
 pub struct NodeStep {
-    pub node: usize,
+    /// `None` between steps, when only the workbench and tasks from `tokio::spawn` run.
+    pub node: Option<usize>,
     /// The milliseconds since the start of set-up.
     pub clock: u64,
     /// The time that a story shows. It isn't known during set-up.
@@ -21,7 +22,7 @@ type StepListener = Box<dyn Fn(NodeStep) + Send + Sync>;
 pub(crate) static LISTENER: OnceLock<StepListener> = OnceLock::new();
 static EXPECTS_STALL: OnceLock<bool> = OnceLock::new();
 
-/// Calls `listener` before each step of all later simulations.
+/// Calls `listener` whenever the running node or the time changes, in all later simulations.
 pub fn on_step(listener: impl Fn(NodeStep) + Send + Sync + 'static) {
     LISTENER.get_or_init(|| Box::new(listener));
 }

@@ -5,7 +5,7 @@
 //! starts it with `--dry-run-result`. That process simulates nothing but the one run, so no other run can hit a breakpoint.
 
 use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
+use std::path::{self, Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Once};
 use std::{env, fs};
@@ -15,11 +15,13 @@ use common::Mutex;
 use runner::cluster::tasks::{Inspection, Program};
 use runner::console::{print, print_stderr};
 use runner::debugger::{self, NodeStep};
+use runner::system::Use;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use world::error::{Error, WRONG_ARGUMENTS};
 use world::names::NodeNames;
-use world::text::{escape_control, listed};
+use world::record::activity::ActivityKind;
+use world::text::{escape_control, listed, wrap};
 use world::time::Time;
 
 use crate::command::status_line::StatusLine;
@@ -33,6 +35,12 @@ const JOURNAL: &str = "target/debugger/journal.jsonl";
 
 /// A story dates a message after the disk sync that held it back, so its code may have run this much earlier.
 const SYNC_MILLIS: i64 = 5;
+
+/// What a prompt shows instead of a node's name, if the running code belongs to no known node.
+const NO_NODE: &str = "?";
+
+const STRAY_TASKS: &str = "warning: this server calls tokio::spawn. In this run, such a task belongs to no node, so the \
+    debugger shows its node as `?`, and may stop in another node's task. Use node.spawn.";
 
 /// Simulates one run in a debugger
 #[derive(Args)]
@@ -65,14 +73,34 @@ pub struct DebugArguments {
 struct DryRunResult {
     seed: u64,
     has_runtimes: bool,
+    has_stray_tasks: bool,
     stalls: bool,
-    /// The milliseconds that set-up takes.
-    set_up: i64,
-    /// The node and the time at which to stop.
+    /// The milliseconds that set-up takes, unless a node has ended the process.
+    set_up: Option<i64>,
+    /// The node at which to stop, and the earliest time. Without a time, it stops at the node's first step.
     node: usize,
-    millis: i64,
+    millis: Option<i64>,
     /// Without latency, set-up happens at time 0 too, but a story's lines are about the main phase.
     skips_set_up: bool,
+}
+
+impl DryRunResult {
+    /// The best guess without a finished dry run.
+    fn guess(seed: u64, moment: Option<(usize, Time)>) -> DryRunResult {
+        DryRunResult {
+            seed,
+            has_stray_tasks: true,
+            node: moment.map_or(0, |(node, _)| node),
+            millis: moment.map(|(_, time)| time.millis() - SYNC_MILLIS),
+            skips_set_up: moment.is_some_and(|(_, time)| time >= Time::ZERO),
+            ..DryRunResult::default()
+        }
+    }
+
+    /// Passes the result to the process that has started this one. A later result replaces it.
+    fn print(&self) -> Result<(), Error> {
+        print(&format!("\n{}\n", json!(self)))
+    }
 }
 
 impl DebugArguments {
@@ -84,14 +112,14 @@ impl DebugArguments {
             return self.simulate_in_debugger(program, dry_run);
         }
         if let Some(seed) = self.dry_run {
-            return print(&format!("\n{}", json!(self.do_dry_run(program, seed)?))).map(|()| 0);
+            return self.do_dry_run(program, seed)?.print().map(|()| 0);
         }
 
         let seed = self.options.seed_or_random();
         print_stderr(&format!("Debugging the run of: {}", self.options.reproduce(seed)));
         let moment = self.moment(seed)?;
-        let this_program =
-            env::current_exe().map_err(Error::path("find", Path::new("the simulation")))?;
+        let this_program = path::absolute(env::args_os().next().unwrap_or_default())
+            .map_err(Error::path("find", Path::new("the simulation")))?;
         let mut command = Command::new(&this_program);
         command.args(arguments_with(format!("--dry-run={seed}"))).stderr(Stdio::inherit());
         let output = command.output().map_err(Error::path("run", &this_program))?;
@@ -99,21 +127,14 @@ impl DebugArguments {
             return Ok(WRONG_ARGUMENTS);
         }
 
-        let result = output.stdout.rsplit(|byte| *byte == b'\n').next().unwrap_or_default();
-        let dry_run = serde_json::from_slice(result).unwrap_or_else(|_| {
+        if !output.status.success() {
             print_stderr(
                 "A node ends the process, as a stack overflow does. Type `continue` to get there.",
             );
-            let (node, time) = moment.unwrap_or((0, Time::ZERO));
-            DryRunResult {
-                seed,
-                node,
-                millis: time.millis(),
-                skips_set_up: moment.is_some(),
-                ..DryRunResult::default()
-            }
-        });
-        self.start_debugger(&this_program, dry_run)
+        }
+        let mut lines = output.stdout.rsplit(|byte| *byte == b'\n');
+        let dry_run = lines.find_map(|line| serde_json::from_slice(line).ok());
+        self.start_debugger(&this_program, dry_run.unwrap_or(DryRunResult::guess(seed, moment)))
     }
 
     fn moment(&self, seed: u64) -> Result<Option<(usize, Time)>, Error> {
@@ -135,33 +156,35 @@ impl DebugArguments {
             )));
         }
         let has_runtimes = hosting.program.has_runtimes();
-        let node = moment.map_or(0, |(node, _)| node);
-        let steps = StepTimes::record(node);
-        let run = finish_run(program.without_trials(has_runtimes), &self.options, seed);
+        let guess = DryRunResult { has_runtimes, ..DryRunResult::guess(seed, moment) };
+        guess.print()?;
+
+        let steps = StepTimes::record(guess.node);
+        let program = program.without_trials(has_runtimes).finding_stray_tasks();
+        let run = finish_run(program.clone(), &self.options, seed);
         drop(status);
         print_stderr(&describe_end(&run));
 
-        let steps = steps.lock();
+        let mut steps = steps.lock();
+        steps.has_verdict = run.as_ref().is_ok_and(|run| run.results.is_some());
+        steps.has_stray_tasks = !has_runtimes && program.has_used(Use::StrayTask);
+        steps.allowance = if run.as_ref().is_ok_and(has_no_sync) { 0 } else { SYNC_MILLIS };
+        if steps.has_stray_tasks {
+            print_stderr(wrap("", "", STRAY_TASKS).trim_end());
+        }
+        let millis =
+            moment.map(|(node, time)| steps.earliest_stop(&nodes[node], time)).transpose()?;
         let stalls = matches!(run, Err(Error::Stalled { .. }));
-        let millis = match moment {
-            // Unoptimised code may only be slow, and then gets further in the debugger, which has no limit on time.
-            Some((_, time)) if stalls => steps.nearest(&nodes[node], time).unwrap_or(time.millis()),
-            Some((_, time)) => steps.nearest(&nodes[node], time)?,
-            None => -steps.set_up,
-        };
         if stalls {
             print_stderr("Type `continue`, and the debugger stops again where the node is stuck.");
         }
-        let skips_set_up =
-            steps.has_main_phase && moment.is_some_and(|(_, time)| time >= Time::ZERO);
         Ok(DryRunResult {
-            seed,
-            has_runtimes,
+            has_stray_tasks: steps.has_stray_tasks,
             stalls,
-            set_up: steps.set_up,
-            node,
+            set_up: Some(steps.set_up),
             millis,
-            skips_set_up,
+            skips_set_up: guess.skips_set_up && steps.has_main_phase,
+            ..guess
         })
     }
 
@@ -170,7 +193,8 @@ impl DebugArguments {
         let session = json!({
             "program": program.to_string_lossy(),
             "arguments": arguments,
-            "node": self.options.for_seed(dry_run.seed).nodes[dry_run.node],
+            "node": label(&self.options.for_seed(dry_run.seed).nodes, Some(dry_run.node)),
+            "seconds": self.moment(dry_run.seed)?.map(|(_, time)| time.seconds()),
             "sources": self.sources.to_string_lossy(),
         });
         fs::write(SESSION, session.to_string())
@@ -195,14 +219,20 @@ impl DebugArguments {
         let stop = Once::new();
         debugger::attach(dry_run.stalls);
         debugger::on_step(move |NodeStep { node, clock, time }| {
-            let millis = time.map_or(clock.cast_signed() - dry_run.set_up, Time::millis);
-            debugger::set_thread_name(&format!(
-                "{}@{:.3}",
-                &nodes[node],
-                Time::from_millis(millis).seconds()
-            ));
+            let millis = match time {
+                Some(time) => Some(time.millis()),
+                None => dry_run.set_up.map(|set_up| clock.cast_signed() - set_up),
+            };
+            let shown = match millis {
+                Some(millis) => format!("{:.3}", Time::from_millis(millis).seconds()),
+                None => "set-up".to_owned(),
+            };
+            debugger::set_thread_name(&format!("{}@{shown}", label(&nodes, node)));
+
             let is_skipped = dry_run.skips_set_up && time.is_none();
-            if node == dry_run.node && !is_skipped && millis >= dry_run.millis {
+            let is_due = millis.zip(dry_run.millis).is_none_or(|(now, earliest)| now >= earliest);
+            let may_be_node = node.map_or(dry_run.has_stray_tasks, |node| node == dry_run.node);
+            if may_be_node && is_due && !is_skipped {
                 stop.call_once(|| debugger::workbench_stop());
             }
         });
@@ -216,6 +246,22 @@ impl DebugArguments {
         }
         Ok(0)
     }
+}
+
+/// A node's name in the name of the simulation's thread. That has only 15 bytes, and must have room for the time.
+fn label(nodes: &NodeNames, node: Option<usize>) -> String {
+    const MAX_BYTES: usize = 6;
+    match node {
+        None => NO_NODE.to_owned(),
+        Some(node) if nodes[node].len() > MAX_BYTES => format!("#{node}"),
+        Some(node) => nodes[node].to_owned(),
+    }
+}
+
+/// Whether the run's record shows that no disk sync has held back a message.
+fn has_no_sync(run: &FinishedRun) -> bool {
+    let activity = run.history.activity().unwrap_or_default();
+    !activity.iter().any(|one| matches!(one.kind, ActivityKind::Saved(_) | ActivityKind::Truncated))
 }
 
 /// The arguments of this process, with one more flag.
@@ -260,9 +306,13 @@ fn parse_moment(text: &str, nodes: &NodeNames) -> Result<(usize, Time), Error> {
 struct StepTimes {
     of_node: Vec<i64>,
     set_up: i64,
-    /// The last step of any node.
     end: i64,
     has_main_phase: bool,
+    has_verdict: bool,
+    /// Whether tasks from `tokio::spawn` may have run the node's code between its steps.
+    has_stray_tasks: bool,
+    /// How long before a story's line its code may have run.
+    allowance: i64,
 }
 
 impl StepTimes {
@@ -275,24 +325,29 @@ impl StepTimes {
             times.end = clock;
             times.has_main_phase = step.time.is_some();
             times.set_up = clock - step.time.map_or(0, Time::millis);
-            if step.node == node && times.of_node.last() != Some(&clock) {
+            if step.node == Some(node) && times.of_node.last() != Some(&clock) {
                 times.of_node.push(clock);
             }
         });
         shared
     }
 
-    /// The time of the step that a story's line at `time` refers to, or else of the node's next step.
-    fn nearest(&self, node: &str, time: Time) -> Result<i64, Error> {
-        let asked = time.millis();
-        let steps = || self.of_node.iter().map(|clock| clock - self.set_up);
-        let just_before = steps().rfind(|millis| (asked - SYNC_MILLIS..=asked).contains(millis));
-        if let Some(millis) = just_before.or_else(|| steps().find(|millis| *millis > asked)) {
-            return Ok(millis);
+    /// The time from which to look for the node's code, so as not to miss the code behind a story's line at `time`.
+    fn earliest_stop(&self, node: &str, time: Time) -> Result<i64, Error> {
+        let earliest = time.millis() - self.allowance;
+        let end = Time::from_millis(self.end - self.set_up);
+        let last = Time::from_millis(self.of_node.last().map_or(0, |clock| clock - self.set_up));
+        let may_run = last.millis() >= earliest || (self.has_stray_tasks && time <= end);
+        // Unoptimised code may exceed a limit on processor time, and then gets further in the debugger, which has none.
+        let may_get_further = !self.has_verdict && time > end;
+        if may_run || may_get_further {
+            return Ok(earliest);
+        }
+        // The node that a limit blames needn't be running when the limit is reached.
+        if !self.has_verdict {
+            return Ok(last.millis());
         }
 
-        let end = Time::from_millis(self.end - self.set_up);
-        let last = Time::from_millis(steps().next_back().unwrap_or_default());
         let problem = if time > end {
             format!("the run ends at {end}")
         } else {
@@ -322,15 +377,42 @@ mod tests {
         }
     }
 
+    fn steps() -> StepTimes {
+        StepTimes {
+            of_node: vec![110, 112, 310],
+            set_up: 10,
+            end: 510,
+            has_verdict: true,
+            ..StepTimes::default()
+        }
+    }
+
+    fn stop(steps: &StepTimes, millis: i64) -> Result<i64, String> {
+        steps.earliest_stop("n1", Time::from_millis(millis)).map_err(|error| error.to_string())
+    }
+
     #[test]
-    fn the_stop_allows_for_a_disk_sync_and_otherwise_waits_for_the_next_step() {
-        let steps =
-            StepTimes { of_node: vec![110, 112, 310], set_up: 10, end: 510, has_main_phase: true };
-        let stop = |millis| {
-            steps.nearest("n1", Time::from_millis(millis)).map_err(|error| error.to_string())
-        };
-        assert_eq!([100, 102, 107, 108].map(stop), [100, 102, 102, 300].map(Ok));
-        assert!(stop(400).unwrap_err().contains("n1 is idle"));
-        assert!(stop(600).unwrap_err().contains("the run ends at 0.500 s"));
+    fn the_stop_is_early_only_if_a_disk_sync_may_have_delayed_the_line() {
+        assert_eq!(stop(&steps(), 102), Ok(102));
+        assert_eq!(stop(&StepTimes { allowance: SYNC_MILLIS, ..steps() }, 105), Ok(100));
+    }
+
+    #[test]
+    fn a_time_after_the_last_step_is_rejected_unless_a_stray_task_may_run() {
+        assert!(stop(&steps(), 400).unwrap_err().contains("n1 is idle"));
+        assert!(stop(&steps(), 600).unwrap_err().contains("the run ends at 0.500 s"));
+        assert_eq!(stop(&StepTimes { has_stray_tasks: true, ..steps() }, 400), Ok(400));
+    }
+
+    #[test]
+    fn the_moment_of_a_runaway_is_never_rejected() {
+        let runaway = StepTimes { has_verdict: false, ..steps() };
+        assert_eq!([400, 600].map(|millis| stop(&runaway, millis)), [Ok(300), Ok(600)]);
+    }
+
+    #[test]
+    fn a_long_name_leaves_room_for_the_time() {
+        let nodes = Options::parse("-w echo --nodes a,coordinator".split(' ')).unwrap().nodes;
+        assert_eq!([Some(0), Some(1), None].map(|node| label(&nodes, node)), ["a", "#1", "?"]);
     }
 }

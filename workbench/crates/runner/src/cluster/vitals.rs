@@ -183,11 +183,6 @@ impl Vitals {
     pub fn start_step(&self, node: usize) {
         self.halt_if_abandoned();
         self.steps.increment();
-        if let Some(listener) = debugger::LISTENER.get() {
-            intercept::suspended(|| {
-                listener(NodeStep { node, clock: self.clock.get(), time: self.now() })
-            });
-        }
         self.last_node.set(node as u64);
         self.is_in_step.store(true, Ordering::Relaxed);
         self.reset_step();
@@ -195,6 +190,15 @@ impl Vitals {
 
     pub fn end_step(&self) {
         self.is_in_step.store(false, Ordering::Relaxed);
+    }
+
+    /// Tells `make debug` which node runs next, if any.
+    pub fn announce(&self, node: Option<usize>) {
+        if let Some(listener) = debugger::LISTENER.get() {
+            intercept::suspended(|| {
+                listener(NodeStep { node, clock: self.clock.get(), time: self.now() })
+            });
+        }
     }
 
     fn reset_step(&self) {
@@ -216,6 +220,7 @@ impl Vitals {
         self.clock.set(elapsed.as_millis() as u64);
         // We don't see the steps of a task from `tokio::spawn`, but none of them lasts beyond this point.
         self.reset_step();
+        self.announce(None);
     }
 
     pub fn start_set_up(&self) {

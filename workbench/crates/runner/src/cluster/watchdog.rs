@@ -104,8 +104,10 @@ impl Watchdog {
     /// Calls `work`. Until it returns, the watchdog reports that `node` is running.
     pub fn working<T>(&self, node: usize, work: impl FnOnce() -> T) -> T {
         self.current_node.store(node + 1, Ordering::Relaxed);
+        self.vitals.announce(Some(node));
         let done = work();
         self.current_node.store(0, Ordering::Relaxed);
+        self.vitals.announce(None);
         done
     }
 
@@ -120,7 +122,12 @@ impl Watchdog {
     /// Records that one of a node's tasks is about to be polled, or has been polled.
     #[doc(hidden)]
     pub fn observe(&self, node: usize, is_running: bool) {
-        if is_running { self.vitals.start_step(node) } else { self.vitals.end_step() }
+        if is_running {
+            self.vitals.start_step(node)
+        } else {
+            self.vitals.end_step()
+        }
+        self.vitals.announce(self.current_node());
     }
 
     /// Calls `wait`. Until it returns, the watchdog reports that the simulation is waiting for `process`.

@@ -26,7 +26,7 @@ pub enum Use {
     OwnProcess,
     /// The node sent a message to a service.
     Service,
-    /// The node called `tokio::spawn`. This is detected only in a short trial before the run (see `stray_tasks`).
+    /// The node called `tokio::spawn`. This is detected only in a short trial (see `stray_tasks`), and by `make debug`.
     StrayTask,
     /// The node wrote to stdout, which a real node must reserve for its messages.
     Stdout,

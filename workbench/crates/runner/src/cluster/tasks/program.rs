@@ -110,7 +110,8 @@ impl Program {
     }
 
     /// A copy that records whether its nodes call `tokio::spawn`. The copy starts with a new, empty `uses` set.
-    pub(crate) fn finding_stray_tasks(&self) -> Program {
+    #[doc(hidden)]
+    pub fn finding_stray_tasks(&self) -> Program {
         Program { finds_stray_tasks: true, uses: Uses::default(), ..self.clone() }
     }
 
