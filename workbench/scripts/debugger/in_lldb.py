@@ -49,9 +49,12 @@ def enter_own_code(session: Session, target: lldb.SBTarget) -> bool:
 def __lldb_init_module(debugger: lldb.SBDebugger, _globals: object) -> None:
     session = Session()
     scripts = rust_scripts()
+    debugger.HandleCommand(f'command script import "{scripts}/lldb_lookup.py"')
+    # Later versions of Rust don't have this file, and register their printers on import.
+    commands = scripts / "lldb_commands"
+    if commands.exists():
+        debugger.HandleCommand(f'command source --silent-run true "{commands}"')
     for command in [
-        f'command script import "{scripts}/lldb_lookup.py"',
-        f'command source --silent-run true "{scripts}/lldb_commands"',
         f"settings set target.process.thread.step-avoid-regexp {LIBRARIES}",
         "settings set interpreter.prompt-on-quit false",
         f"type summary add --category stage --summary-string ... --regex '{OPAQUE_TYPES}'",

@@ -1,8 +1,8 @@
 //! `make debug`: chooses a run and a debugger, and builds the stage for it. The stage's simulation does the rest.
 
 use std::env;
-use std::path::PathBuf;
-use std::process::Command;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 
 use super::context::Context;
 use super::custom_workload;
@@ -75,18 +75,46 @@ fn find_debugger(asked: &str) -> Result<Option<PathBuf>, MakeError> {
         }
     };
     let path = env::var_os("PATH").unwrap_or_default();
+    let mut found = vec![];
     for name in &names {
         let folders = env::split_paths(&path).chain([PathBuf::from(".")]);
         let mut files = folders.map(|folder| folder.join(shell::with_home(name)));
-        if let Some(file) = files.find(|file| file.is_file()) {
-            return Ok(Some(file));
-        }
+        found.extend(files.find(|file| file.is_file()));
     }
-    reject(&format!(
-        "`make debug` needs {}, but found no such program. If it has another name, pass that as {DEBUGGER}=.\n\
-         To install it on Debian or Ubuntu: sudo apt-get install {}\n\
-         To install lldb on macOS: xcode-select --install",
-        names.join(" or "),
-        if asked.contains("lldb") { "lldb" } else { "gdb" }
-    ))
+    if let Some(debugger) = found.iter().find(|debugger| has_python(debugger)) {
+        return Ok(Some(debugger.clone()));
+    }
+
+    let problem = match found.first() {
+        Some(debugger) => format!(
+            "{} can't run the scripts of `make debug`, because it has no working Python 3.9 or later.",
+            debugger.display()
+        ),
+        None => format!(
+            "`make debug` needs {}, but found no such program. If it has another name, pass that as {DEBUGGER}=.",
+            names.join(" or ")
+        ),
+    };
+    let advice = if cfg!(target_os = "macos") {
+        "Install Apple's lldb with `xcode-select --install`, and pass DEBUGGER=/usr/bin/lldb"
+    } else if asked.contains("lldb") {
+        // On Debian 12 and Ubuntu 22.04, the package `lldb` is version 14, which can't find its Python modules.
+        "Use DEBUGGER=gdb, or a recent lldb. On Debian: sudo apt-get install lldb-19, and pass DEBUGGER=lldb-19"
+    } else {
+        "To install a complete gdb on Debian or Ubuntu: sudo apt-get install gdb"
+    };
+    reject(&format!("{problem}\n{advice}"))
+}
+
+/// Whether the debugger can run our scripts. Some are built without Python, and some are packaged with a broken one.
+fn has_python(debugger: &Path) -> bool {
+    const TEST: &str = "import sys; print('Has Python:', sys.version_info >= (3, 9))";
+    let mut command = Command::new(debugger);
+    if debugger.file_name().unwrap_or_default().to_string_lossy().contains("lldb") {
+        command.args(["--batch", "--one-line", &format!("script {TEST}")]);
+    } else {
+        command.args(["--batch", "--eval-command", &format!("python {TEST}")]);
+    }
+    let Ok(output) = command.stdin(Stdio::null()).output() else { return false };
+    String::from_utf8_lossy(&output.stdout).contains("Has Python: True")
 }

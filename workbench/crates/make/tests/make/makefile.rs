@@ -402,3 +402,25 @@ fn make_debug_repeats_the_latest_failure_unless_another_run_is_chosen() {
     assert!(folder.called(PROGRAM).unwrap().ends_with(" --seed 2"));
     assert_contains(&debug("FAULTS=kill").fails(), "choose a run with SEED=");
 }
+
+#[test]
+fn a_debugger_without_python_is_explained_or_passed_over() {
+    const PROGRAM: &str = "target/debugger/simulate-echo";
+    let folder = Folder::with_makefile();
+    folder.program(PROGRAM, RECORDER);
+    folder.program("bin/gdb", "#!/bin/sh\necho 'Undefined command' >&2\n");
+    folder.program("bin/lldb", "#!/bin/sh\necho 'Has Python: True'\n");
+
+    let error = folder.shell("make debug MODULE=echo SEED=1 DEBUGGER=gdb").fails();
+    assert_contains(&error, "bin/gdb can't run the scripts of `make debug`");
+    assert!(!error.contains("Undefined"), "{error}");
+    folder.shell("make debug MODULE=echo SEED=1").succeeds();
+    assert_contains(&folder.called(PROGRAM).unwrap(), "bin/lldb ");
+}
+
+#[test]
+fn a_copy_of_a_built_clone_runs_its_own_program() {
+    let folder = Folder::with_makefile();
+    folder.shell("rm -r target/make && make report && mkdir copy && cp -RP target copy").succeeds();
+    folder.shell("rm -r target/debug && test -x copy/target/make/program").succeeds();
+}
