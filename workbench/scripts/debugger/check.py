@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Follows "Debugging your server" with a real gdb, and compares the output with the page. Run it in the clone's root.
 
-It also checks lldb and the launch configuration, if lldb-dap is installed.
+It also checks lldb and the launch configuration, so it needs gdb, lldb and lldb-dap.
 """
 
 import json
@@ -128,7 +128,23 @@ def check_launch_configuration() -> None:
     adapter.process.communicate()
 
 
+def check_custom_workload() -> None:
+    for debugger in ["gdb", "lldb"]:
+        output = run(f"make debug MODULE=lock SEED=2 AT=n1@2 DEBUGGER={debugger}")
+        expect(output, "Stopped at n1@", "stage_lock::")
+
+
+def check_tokio_spawn() -> None:
+    code = SERVER.read_text()
+    SERVER.write_text(code.replace("self.node.spawn(", "tokio::spawn("))
+    typed = ["break my-bug/src/lib.rs:72", "continue"]
+    output = run(f"{DEBUG} AT=n0@1.000", *typed)
+    expect(output, "Use node.spawn", "Stopped at ?@1.000.", "(gdb ?@1.037)")
+    SERVER.write_text(code)
+
+
 def check_mistakes() -> None:
+    expect(run(f"{DEBUG} AT=n0@60"), "Stopped at n0@68.900. That is later than AT=")
     expect(run(DEBUG), "Stopped at n0@0.000", "::init")
     expect(run(f"{DEBUG} AT=n7@1"), "no such node")
     expect(run(f"{DEBUG} AT=n0@99"), "the run ends at 68.900 s")
@@ -154,13 +170,12 @@ def main() -> None:
     try:
         follow_the_page()
         check_field_and_journal("gdb", "print self.messages", "= {0}")
-        if shutil.which("lldb") and shutil.which("lldb-dap"):
-            # Otherwise, lldb would reach the end of its input while the run continues.
-            wait = "script lldb.debugger.SetAsync(False)"
-            check_field_and_journal("lldb", f"{wait}\nv self->messages", "[0] = 0")
-            check_launch_configuration()
-        else:
-            print("Skipped lldb, because lldb-dap is not installed.")
+        # Otherwise, lldb would reach the end of its input while the run continues.
+        wait = "script lldb.debugger.SetAsync(False)"
+        check_field_and_journal("lldb", f"{wait}\nv self->messages", "[0] = 0")
+        check_launch_configuration()
+        check_custom_workload()
+        check_tokio_spawn()
         check_mistakes()
     finally:
         run("make remove MODULE=my-bug")

@@ -12,14 +12,11 @@ use crate::subjects::{SUBJECTS, Symptom};
 
 /// The commands and make goals that `exercise.rs` types.
 const EXERCISED: &str =
-    "test run simulate sweep shrink watch lab check report diagram trace compare progress";
+    "test run simulate sweep shrink watch lab debug check report diagram trace compare progress";
 
 /// The commands and make goals that neither run nodes for a user nor read a run.
 const UNRELATED: &str = "help challenges new remove diff prune build clean book site book-serve maelstrom \
     test-all test-changed test-rest test-browser lint bench bench-sweeps fuzz soak dist";
-
-/// This goal needs a debugger, so `scripts/debugger/check.py` tests it.
-const DEBUG: &str = "debug";
 
 pub fn trials() -> Vec<Trial> {
     vec![
@@ -53,7 +50,7 @@ fn every_command_is_exercised() -> Result<(), Failed> {
     let goals =
         stdout(Command::new("make").arg("help").current_dir(REPOSITORY).env_remove("MAKEFLAGS"));
     names.extend(goals.lines().filter_map(|line| first_word(line.strip_prefix("make ")?)));
-    require(names, EXERCISED.split(' ').chain(UNRELATED.split(' ')).chain([DEBUG]), "exercise.rs")
+    require(names, EXERCISED.split(' ').chain(UNRELATED.split(' ')), "exercise.rs")
 }
 
 /// A workload's own findings need no subject each, because they all come from one checker.

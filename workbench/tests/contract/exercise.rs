@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use crate::debug::check_debug;
 use crate::matrix::{Case, Command, Host, Variation};
 use crate::page::Page;
 use crate::printed::follow;
@@ -22,6 +23,9 @@ const MAX_SEEDS: u64 = 200;
 pub fn exercise(session: &mut Session, first: &mut u64) -> Attempt {
     let Some((seed, simulated)) = failing_seed(session, *first)? else { return Ok(()) };
     *first = seed + 1;
+    // It costs only two simulations, so every case does this.
+    let debug = simulation_line(session, "wrong", seed).replacen("simulate", "debug", 1);
+    check_debug(session, &debug, simulated.stored.as_ref());
     if session.case.variation == Variation::Scenario {
         let scenario = simulated.stored.as_ref().map(|stored| stored.text("scenario.toml"));
         let scenario = match scenario.filter(|text| !text.is_empty()) {
@@ -41,13 +45,17 @@ pub fn exercise(session: &mut Session, first: &mut u64) -> Attempt {
     }
 }
 
-fn simulate(session: &mut Session, stage: &str, seed: u64) -> Attempt<Ran> {
+fn simulation_line(session: &Session, stage: &str, seed: u64) -> String {
     let mut case = Case { host: Host::Simulated, ..session.case };
     if case.variation == Variation::Scenario {
         case.variation = Variation::Fixed;
     }
+    line(case, "run", stage, &[("seed", seed.to_string())])
+}
+
+fn simulate(session: &mut Session, stage: &str, seed: u64) -> Attempt<Ran> {
     let host = std::mem::replace(&mut session.case.host, Host::Simulated);
-    let ran = session.run(&line(case, "run", stage, &[("seed", seed.to_string())]));
+    let ran = session.run(&simulation_line(session, stage, seed));
     session.case.host = host;
     ran
 }

@@ -18,6 +18,7 @@
 //! The name of the symlink that starts this program selects its role (`sandbox.rs`).
 
 mod coverage;
+mod debug;
 mod exercise;
 mod machine;
 mod matrix;

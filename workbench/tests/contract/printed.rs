@@ -1,5 +1,6 @@
 //! Finds the commands that the workbench prints, types them, and checks that they do what their sentences say.
 
+use crate::debug::check_debug;
 use crate::page::Page;
 use crate::rules::Rule::PrintedCommandsWork;
 use crate::sandbox::Output;
@@ -58,6 +59,10 @@ fn type_command(session: &mut Session, command: &str, outcomes: &[Outcome]) -> A
     let goal = command.split(' ').nth(1).unwrap_or_default();
     if goal == "lab" {
         return open_lab(session, command);
+    }
+    if goal == "debug" {
+        check_debug(session, command, None);
+        return Ok(());
     }
     if goal == "shrink" && !session.is_simulated() {
         return start_shrinking(session, command);

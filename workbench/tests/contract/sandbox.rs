@@ -82,6 +82,7 @@ impl Sandbox {
             sandbox.write(&format!("{stage}/examples/simulate.rs"), "");
             sandbox.link(&format!("my nodes/{stage}"), &this);
             sandbox.link(&format!("target/debug/examples/simulate-{stage}"), &this);
+            sandbox.link(&format!("target/debugger/simulate-{stage}"), &this);
         }
         if subject.is_custom() {
             // With `BIN=`, the workload comes from the stage that has the challenge's name.
