@@ -21,6 +21,7 @@ use super::subprocess::runtime::block_on;
 use super::subprocess::stage_program::{StageProgram, is_another_program};
 use crate::options::{Options, with_seed, with_seed_variable};
 use crate::output::seed_outcome::SeedOutcome;
+use crate::simulation::warnings::runaway_advice;
 use crate::sweep::comparison::{ComparedStage, Comparison};
 
 /// Simulates two stages with the same seeds, and prints their results side by side
@@ -103,14 +104,17 @@ impl CompareArguments {
         let [from, to] = outcomes.take();
         let both = from.len().min(to.len());
         if both > 0 {
+            let mut advice = String::new();
             let stages =
                 [(0, &self.from, from), (1, &self.to, to)].map(|(index, program, mut outcomes)| {
                     outcomes.truncate(both);
+                    let last = &outcomes[both - 1];
+                    advice += &runaway_advice(last, &self.reproduce(index, program, last.seed));
                     ComparedStage { name: self.name(index, program), outcomes }
                 });
             let [from, to] = [(0, &self.from), (1, &self.to)]
                 .map(|(index, program)| move |seed| self.reproduce(index, program, seed));
-            print(&format!("\n{}", Comparison::new(stages)?.text([&from, &to])))?;
+            print(&format!("\n{}{advice}", Comparison::new(stages)?.text([&from, &to])))?;
         }
         if ended.is_err() || (both as u64) < count {
             print_stderr(&format!("Stopped after {} of {count}.", counted(both, "seed")));

@@ -1,13 +1,16 @@
 //! The warnings that are printed with a verdict if the server makes the simulation unreliable.
 
+use runner::cluster::failure;
 use runner::cluster::tasks::Program;
 use runner::system::{Use, is_intercepted};
+use workbench_make::latest_failure::{debugging_advice, debugging_advice_at};
 use world::record::invalid_output::{InvalidLine, InvalidOutputOf};
 
 use super::caveat::Caveat;
 use crate::options::Options;
 use crate::output::rows::Rows;
 use crate::output::run_info::RunInfo;
+use crate::output::seed_outcome::SeedOutcome;
 use crate::output::summary::panic_entry;
 use crate::run::rejections::Rejections;
 
@@ -85,6 +88,24 @@ pub(crate) fn unnoticed_mistakes(
         invalid.add("", format!("  {line}"));
     }
     [invalid.to_string(), panic_entry(&panics[..panics.len().min(1)]), rejections.rows()]
+}
+
+/// If the run has stalled or run away, a line with the `make debug` that stops there. `command` reproduces the run.
+pub(crate) fn runaway_advice(outcome: &SeedOutcome, command: &str) -> String {
+    match &outcome.error {
+        Some(error) if outcome.is_runaway() => advice_for_stall(error, command),
+        _ => String::new(),
+    }
+}
+
+/// Like [`runaway_advice`], for the text of an `Error::Stalled`.
+pub(crate) fn advice_for_stall(error: &str, command: &str) -> String {
+    match failure::moment_of(error) {
+        Some((node, time)) => {
+            debugging_advice_at(command, &format!("{node}@{:.3}", time.seconds()))
+        }
+        None => debugging_advice(command),
+    }
 }
 
 /// The remark to print if a node has called a service, such as `lin-kv`, in a test of consensus.

@@ -20,6 +20,7 @@ crate::tests![
     an_existing_file_that_a_node_renames_is_kept,
     a_node_that_ends_the_process_is_explained_in_every_command,
     a_node_that_hangs_while_it_holds_stderr_is_reported,
+    every_command_says_where_to_debug_a_runaway,
     the_standard_library_causes_no_warning_in_any_command,
     #[cfg(target_os = "linux")]
     a_failing_verdict_names_only_the_unsimulated_facility_that_was_used,
@@ -73,7 +74,7 @@ impl Handler for UsesSystem {
         UsesSystem { what, node }
     }
 
-    async fn handle(&self, _request: Value) -> Result<Value> {
+    async fn handle(&self, request: Value) -> Result<Value> {
         let mut id = json!(0);
         match self.what.as_str() {
             "std" => id = id_from_the_standard_library(),
@@ -106,6 +107,10 @@ impl Handler for UsesSystem {
             }
             "snapshot" => drop(snapshot(|data| fs::write(data, "0"))),
             "archive" => drop(replace_a_snapshot_with("older")),
+            "large-message" if request["type"] == "topology" => {
+                return Ok(json!({"type": "topology_ok"}));
+            }
+            "large-message" => self.node.send("n0", &json!({"type": "x".repeat(2_000_000)})),
             "recursion" => id = json!(recurse(0)),
             "allocation" => drop(black_box(Vec::<u8>::with_capacity(1 << 60))),
             "exit" => {
@@ -309,6 +314,17 @@ fn a_node_that_ends_the_process_is_explained_in_every_command() {
 fn a_node_that_hangs_while_it_holds_stderr_is_reported() {
     let finished = using("hanging-print", "test -w echo --node-count 1 --seed 1").run();
     finished.fails(255, &["n0", "No verdict. The seed was 1."]);
+}
+
+fn every_command_says_where_to_debug_a_runaway() {
+    for command in ["test", "sweep --seeds 1", "shrink"] {
+        let launcher =
+            using("large-message", &format!("{command} -w echo --node-count 1 --seed 1"));
+        let launcher = launcher
+            .with(|command, _| command.args(["--reproduce-with", "make simulate MODULE=mine"]));
+        let output = output(&launcher.run());
+        assert!(output.contains("To debug it: make debug MODULE=mine SEED=1 AT=n0@0."), "{output}");
+    }
 }
 
 fn without_interception_an_invalid_verdict_mentions_the_real_clock() {

@@ -3,8 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use crate::goal::{DEBUG, Goal, Variable};
+use crate::goal::{AT, DEBUG, Goal, Variable};
 use crate::invocation::Invocation;
+use crate::shell;
 
 const FOLDER: &str = "target/failures";
 
@@ -28,6 +29,14 @@ pub fn forget(stage: &str) {
 pub fn debugging_advice(command: &str) -> String {
     let Some(simulate) = simulation(command) else { return String::new() };
     format!("To debug it: {}\n", simulate.to_string().replacen(Goal::Simulate.name(), DEBUG, 1))
+}
+
+/// Like [`debugging_advice`], with a `moment` at which to stop, such as `n1@2.392`.
+pub fn debugging_advice_at(command: &str, moment: &str) -> String {
+    match debugging_advice(command).strip_suffix('\n') {
+        Some(advice) => format!("{advice} {AT}={}\n", shell::word(moment)),
+        None => String::new(),
+    }
 }
 
 pub(crate) fn read(root: &Path, stage: &str) -> Option<Invocation> {

@@ -15,6 +15,7 @@ use runner::run::ctrl_c::CtrlC;
 use runner::run::{RunInputs, run};
 use runner::system::PanicTrace;
 use tokio::task::spawn_blocking;
+use workbench_make::latest_failure;
 use world::checker::{Finding, Verdict};
 use world::error::{Error, NO_VERDICT};
 use world::names::NodeNames;
@@ -40,7 +41,7 @@ use crate::report::log_excerpt::{LOGS, RunLogs};
 use crate::run::rejections::Rejections;
 use crate::run::{FinishedRun, KeptJournal, untried_restarts};
 use crate::shrink::FailureKind;
-use crate::simulation::warnings::remark_on_service_call;
+use crate::simulation::warnings::{advice_for_stall, remark_on_service_call};
 use crate::store::Store;
 
 /// A function that takes a run's store and seed, and returns warnings that the verdict may be misleading.
@@ -65,7 +66,8 @@ pub(crate) struct RunExit {
     pub status: u8,
     /// Whether the run got past its set-up and then failed in a way that a smaller run could reproduce.
     is_shrinkable: bool,
-    pub has_stalled: bool,
+    /// The error, if the run has stalled or run away.
+    stall: Option<String>,
 }
 
 impl RunExit {
@@ -74,12 +76,12 @@ impl RunExit {
         RunExit {
             status: no_verdict(error, seed),
             is_shrinkable: false,
-            has_stalled: matches!(error, Error::Stalled { .. }),
+            stall: matches!(error, Error::Stalled { .. }).then(|| error.to_string()),
         }
     }
 
     /// Whether the nodes have failed, as opposed to passing, or the command being rejected or interrupted.
-    pub fn has_failed(&self) -> bool {
+    fn has_failed(&self) -> bool {
         self.status == NO_VERDICT
             || Verdict::of_exit_status(self.status).is_some_and(|verdict| verdict != Verdict::Valid)
     }
@@ -93,6 +95,18 @@ impl RunExit {
         }
     }
 
+    /// Records a failing simulation for `make debug`, and suggests that goal after a stall. `command` reproduces the run.
+    pub fn offer_debugging(&self, command: &str) {
+        // A command that has started this one knows a more lasting way to reproduce the run.
+        if !self.has_failed() || updates::are_requested() {
+            return;
+        }
+        latest_failure::remember(command);
+        if let Some(error) = &self.stall {
+            advice_for_stall(error, command).lines().for_each(console::print_stderr);
+        }
+    }
+
     fn of(run: &FinishedRun) -> RunExit {
         let verdict = run.results.as_ref().map_or(Verdict::Unknown, |results| results.verdict);
         let failure = run.results.as_ref().and_then(FailureKind::of);
@@ -102,7 +116,7 @@ impl RunExit {
         RunExit {
             status: verdict.exit_status(),
             is_shrinkable: verdict == Verdict::Invalid && !misses_targets && !is_excused,
-            has_stalled: false,
+            stall: None,
         }
     }
 }

@@ -16,13 +16,12 @@ use runner::console::{Console, Terminal, print_stderr};
 use runner::run::ctrl_c::CtrlC;
 use runner::system::remove_created_files;
 use runner::virtual_time::in_virtual_time_with_seed;
-use workbench_make::latest_failure;
 use world::checker::Verdict;
 use world::error::Error;
 use world::text::wrap;
 
 use self::debug::DebugArguments;
-use self::shrink::ShrinkArguments;
+use self::shrink::{ShrinkArguments, ShrinkEnd};
 use super::arguments::parse;
 use super::assess::AssessArguments;
 use super::exit::{HELP_WIDTH, exit, print_and_exit};
@@ -32,7 +31,6 @@ use super::prune::PruneArguments;
 use super::single_run::series::NoTestCount;
 use super::single_run::{FindCaveats, PreparedRun, RunExit};
 use super::status_line::StatusLine;
-use super::subprocess::updates;
 use super::sweep::SweepArguments;
 use crate::options::Options;
 use crate::simulation::caveat::compare;
@@ -95,7 +93,10 @@ pub fn simulate_program(program: Program) -> ExitCode {
 }
 
 fn shrink(program: Program, arguments: &ShrinkArguments, terminal: Terminal) -> Result<u8, Error> {
-    let smallest = arguments.run(&program)?;
+    let smallest = match arguments.run(&program)? {
+        ShrinkEnd::Smallest(options) => *options,
+        ShrinkEnd::Stalled(ended) => return Ok(ended.status),
+    };
     let lab = smallest.lab_command();
     let status = test(program, smallest, terminal)?;
     if let Some(lab) = lab.filter(|_| status == Verdict::Invalid.exit_status()) {
@@ -134,17 +135,10 @@ fn test(program: Program, mut options: Options, terminal: Terminal) -> Result<u8
         print_stderr(&format!("\n{}", paragraph.trim_end()));
     }
     ended.suggest_shrinking(&options, seed);
-    // A command that has started this one knows a more lasting way to reproduce the run.
-    if ended.has_failed() && !updates::are_requested() {
-        let command = match options.reproduced_by {
-            Some(_) => options.simulate_stored(&options.store.join("latest")).unwrap_or_default(),
-            None => options.reproduce(seed),
-        };
-        latest_failure::remember(&command);
-        if ended.has_stalled {
-            latest_failure::debugging_advice(&command).lines().for_each(print_stderr);
-        }
-    }
+    ended.offer_debugging(&match options.reproduced_by {
+        Some(_) => options.simulate_stored(&options.store.join("latest")).unwrap_or_default(),
+        None => options.reproduce(seed),
+    });
     Ok(ended.status)
 }
 

@@ -12,8 +12,8 @@ use crate::command::background::{Interrupt, POLL};
 use crate::command::jobs::Jobs;
 use crate::command::own_stdout::OwnStdout;
 use crate::command::shrinking::{Shrinking, SmallestSimulation, store_scenario};
-use crate::command::single_run::print_race_note;
 use crate::command::single_run::series::NoTestCount;
+use crate::command::single_run::{RunExit, print_race_note};
 use crate::command::status_line::StatusLine;
 use crate::command::subprocess::updates::{self, ShrinkResult, Update};
 use crate::command::sweep::check_determinism;
@@ -38,6 +38,12 @@ pub struct ShrinkArguments {
     options: Options,
 }
 
+pub(super) enum ShrinkEnd {
+    Smallest(Box<Options>),
+    /// The original run has stalled or run away, so it can't be shrunk. That has been reported.
+    Stalled(RunExit),
+}
+
 /// How many seeds to search for a failure if `--seed` is not given.
 const SEEDS: u64 = 1_000;
 
@@ -49,7 +55,7 @@ impl ShrinkArguments {
     ///
     /// Ctrl-C ends shrinking early, with the smallest run so far. Printing the story requires simulating that run
     /// again. If that would be slow, this method only stores the scenario, and fails with `Error::Interrupted`.
-    pub fn run(&self, program: &Program) -> Result<Options, Error> {
+    pub(super) fn run(&self, program: &Program) -> Result<ShrinkEnd, Error> {
         let ShrinkArguments { options, .. } = self;
         options.check()?;
         options.check_sweep()?;
@@ -72,7 +78,14 @@ impl ShrinkArguments {
         }
         let start = Instant::now();
         let shrinking = Shrinking::of_simulation(program, options, seed, Effort::Full)?;
-        let SmallestSimulation { shrunk, is_quick } = shrinking.finish(&mut interrupt)?;
+        let SmallestSimulation { shrunk, is_quick } = match shrinking.finish(&mut interrupt) {
+            Err(error @ Error::Stalled { .. }) => {
+                let ended = RunExit::without_verdict(&error, seed);
+                ended.offer_debugging(&options.reproduce(seed));
+                return Ok(ShrinkEnd::Stalled(ended));
+            }
+            smallest => smallest?,
+        };
         let seconds = start.elapsed().as_secs_f64();
         if updates::are_requested() {
             stdout.print(&Update::Shrunk(ShrinkResult::of(&shrunk, None)).line())?;
@@ -95,7 +108,7 @@ impl ShrinkArguments {
         }
         let (text, smallest) = described?;
         stdout.print(&text)?;
-        Ok(smallest)
+        Ok(ShrinkEnd::Smallest(Box::new(smallest)))
     }
 }
 

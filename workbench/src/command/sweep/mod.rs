@@ -32,7 +32,9 @@ use crate::report::index::update_index;
 use crate::report::sweep::{EXAMPLE, render_sweep};
 use crate::simulation::caveat::{Caveat, caveats};
 use crate::simulation::check_server;
-use crate::simulation::warnings::{clock_hint, real_clock_hint, remark_on_service_call, warnings};
+use crate::simulation::warnings::{
+    clock_hint, real_clock_hint, remark_on_service_call, runaway_advice, warnings,
+};
 use crate::store::Store;
 use crate::store::size::print_hint;
 use crate::sweep::{Nodes, Sweep};
@@ -167,10 +169,8 @@ pub(super) fn sweep(
 /// Tells `make debug` about the failing run that a simulated sweep has shown. After a stall, prints that command.
 fn prepare_debugging(options: &Options, tally: &Tally, store: &Store) {
     let failures = tally.first_failures();
-    if let Some(stalled) = failures.iter().find(|outcome| outcome.is_runaway()) {
-        latest_failure::debugging_advice(&options.reproduce(stalled.seed))
-            .lines()
-            .for_each(print_stderr);
+    for failure in failures {
+        runaway_advice(failure, &options.reproduce(failure.seed)).lines().for_each(print_stderr);
     }
     if let Some(first) = failures.first() {
         let example = options.simulate_stored(&store.path().join(EXAMPLE));

@@ -15,6 +15,8 @@ const EXITED: &str = "exited with status ";
 const ENDED: &str = "ended by itself";
 const INTO_THE_RUN: &str = " into the run";
 const DURING_SET_UP: &str = "during set-up";
+const HAPPENED: &str = "This happened ";
+const AT_NODE: &str = ", at ";
 
 /// Describes a set-up request, such as `init`, that got no reply of the `expected` type in time.
 pub(crate) fn timed_out(expected: &str, timeout: Duration) -> String {
@@ -101,6 +103,25 @@ pub(crate) fn during_set_up() -> String {
     DURING_SET_UP.to_owned()
 }
 
+/// The sentence that says `when` a runaway happened, and at which node.
+pub(crate) fn happened(when: &str, node: Option<&str>) -> String {
+    match node {
+        Some(node) => format!("{HAPPENED}{when}{AT_NODE}{node}."),
+        None => format!("{HAPPENED}{when}."),
+    }
+}
+
+/// The node and the time of a runaway, if its `error` has both.
+#[doc(hidden)]
+pub fn moment_of(error: &str) -> Option<(&str, Time)> {
+    let (_, sentence) = error.split_once(&format!("\n\n{HAPPENED}"))?;
+    let (when, rest) = sentence.lines().next()?.split_once(AT_NODE)?;
+    if !when.ends_with(INTO_THE_RUN) {
+        return None;
+    }
+    Some((rest.split(' ').next()?.strip_suffix('.')?, time_of(when)?))
+}
+
 /// When the node failed, to the millisecond, if the text says so.
 pub fn time_of(what: &str) -> Option<Time> {
     let (before, _) = what.split_once(INTO_THE_RUN)?;
@@ -125,6 +146,15 @@ mod tests {
         let at = Time::ZERO + Duration::from_millis(3200);
         assert_eq!(time_of(&format!("{}, {}", killed_by(9), into_the_run(at))), Some(at));
         assert_eq!(time_of(&killed_by(9)), None);
+    }
+
+    #[test]
+    fn the_moment_of_a_runaway_can_be_read_back() {
+        let at = Time::from_millis(3200);
+        let error = |when: &str, node| format!("stuck\n\n{} Look, at once.", happened(when, node));
+        assert_eq!(moment_of(&error(&into_the_run(at), Some("n1"))), Some(("n1", at)));
+        assert_eq!(moment_of(&error(&into_the_run(at), None)), None);
+        assert_eq!(moment_of(&error(&during_set_up(), Some("n1"))), None);
     }
 
     #[test]

@@ -5,6 +5,8 @@ use std::time::Duration;
 use world::error::Error;
 use world::text::{truncate, wrap};
 
+use super::failure;
+
 /// So few messages are shown that the whole error fits on a small screen.
 const MAX_MESSAGES: usize = 4;
 const MAX_MESSAGE_CHARS: usize = 77;
@@ -36,7 +38,7 @@ impl Runaway {
     pub fn into_error(self, when: Option<String>, delivered: &[String]) -> Error {
         let Runaway { node, what, mut details, stalled_for, logs } = self;
         if let Some(when) = when {
-            details = format!("This happened {when}. {details}");
+            details = format!("{} {details}", failure::happened(&when, node.as_deref()));
         }
         let mut details = wrap("", "", &details);
         if !logs.is_empty() {

@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use tokio::time::Instant;
+use world::endpoint::Endpoint;
 use world::names::NodeNames;
 use world::network::Envelope;
 use world::text::truncate;
@@ -123,7 +124,9 @@ impl TrafficLimits {
             size(self.max_message_bytes()),
             size(self.client_bytes)
         );
-        Runaway::new(Some(&src), what, details)
+        // A service's reply is as large as what its node has asked for.
+        let node = if matches!(envelope.src, Endpoint::Node(_)) { src } else { dest };
+        Runaway::new(Some(&node), what, details)
     }
 
     #[cold]
@@ -138,7 +141,6 @@ impl TrafficLimits {
 #[cfg(test)]
 mod tests {
     use serde_json::value::to_raw_value;
-    use world::endpoint::Endpoint;
     use world::network::Disposition;
 
     use super::*;

@@ -70,7 +70,9 @@ impl EventLoop<'_> {
         if second.messages >= MANY_MESSAGES * nodes.count() as u64 {
             sentences.push(second.causes());
         }
-        Runaway { stalled_for: self.pace.limit, ..Runaway::new(busiest, what, sentences.join(" ")) }
+        let node = busiest.unwrap_or(&nodes[self.watchdog.vitals.last_node()]);
+        let runaway = Runaway::new(Some(node), what, sentences.join(" "));
+        Runaway { stalled_for: self.pace.limit, ..runaway }
     }
 
     /// Ends a run whose processes were too large in their latest sample.
