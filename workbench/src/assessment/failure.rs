@@ -6,6 +6,7 @@ use world::text::{counted, wrap};
 use super::diagnosis::Diagnosis;
 use crate::checkpoint::Checkpoint;
 use crate::output::seed_outcome::{PANICS, SeedOutcome};
+use crate::simulation::warnings::runaway_advice;
 
 /// In a checkpoint's description, these words start the guess at the server's mistake.
 const LIKELY_CAUSES: &str = "Likely causes of a miss:";
@@ -64,11 +65,12 @@ impl MissedCheckpoint {
 }
 
 impl Failure {
-    pub fn is_runaway(&self) -> bool {
+    /// After a stall or a runaway, a line with the `make debug` that stops there. `command` reproduces the run.
+    pub fn runaway_advice(&self, command: &str) -> String {
         match self {
-            Failure::Checkpoint(missed) => missed.outcome.is_runaway(),
-            Failure::Seed(outcome) => outcome.is_runaway(),
-            _ => false,
+            Failure::Checkpoint(missed) => runaway_advice(&missed.outcome, command),
+            Failure::Seed(outcome) => runaway_advice(outcome, command),
+            _ => String::new(),
         }
     }
 

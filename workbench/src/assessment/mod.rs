@@ -371,9 +371,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         }
         if let Some(command) = self.explain_command(failure) {
             text += &format!("To see why: {command}\n");
-            if failure.is_runaway() {
-                text += &latest_failure::debugging_advice(&command);
-            }
+            text += &failure.runaway_advice(&command);
         }
         if let Failure::Checkpoint(missed) = failure {
             text += &self.shrinking_advice(missed);

@@ -236,6 +236,7 @@ impl<'a> CourseTable<'a> {
             Err(failure) => {
                 let command = assessor.explain_command(&failure).unwrap_or(test);
                 let mut result = StageResult::failed(&describe(&failure), &command);
+                result.advice += &failure.runaway_advice(&command);
                 result.advice += &assessor.notes(&failure);
                 result
             }

@@ -15,6 +15,7 @@ crate::tests![
     the_commands_agree_on_a_stage_that_fails_only_a_rule_test,
     a_recorded_cause_replaces_the_likely_causes,
     a_stack_overflow_can_be_debugged,
+    the_commands_agree_on_where_to_debug_a_runaway,
     no_command_says_meets_if_added_flags_turn_checks_off,
     deleting_the_rule_tests_also_turns_off_the_checkpoints,
     a_chapters_watch_command_gives_the_stage_its_challenge,
@@ -183,6 +184,14 @@ fn a_stack_overflow_can_be_debugged() {
     let in_checkpoint = Answers::about("uses:recursion", add_checkpoint_with_partition);
     for output in [&in_checkpoint.watch, &in_checkpoint.test.stdout] {
         assert_says(output, "To debug it: make debug MODULE=my-stage SCENARIO=");
+    }
+}
+
+fn the_commands_agree_on_where_to_debug_a_runaway() {
+    let answers = Answers::about("uses:large-message", |_| ());
+    for output in [&answers.watch, &answers.test.stdout, &answers.progress] {
+        assert_says(output, "To debug it: make debug MODULE=my-stage ");
+        assert_says(output, " AT=n");
     }
 }
 

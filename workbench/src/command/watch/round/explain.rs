@@ -18,6 +18,7 @@ use crate::command::watch::round_outcome::{
 };
 use crate::command::watch::subject::WatchSubject;
 use crate::output::seed_outcome::SeedOutcome;
+use crate::simulation::warnings::runaway_advice;
 
 /// How long a round counts further seeds after it has explained a failure.
 const COUNTING_TIME: Duration = Duration::from_secs(2);
@@ -215,10 +216,8 @@ impl<O: Observer> Round<'_, O> {
 
 /// Explains a failure with no more than the sweep knows about it.
 pub(super) fn without_rerun<'a>(mut failed: FailedRound, failing: &SeedOutcome) -> Explained<'a> {
-    if failing.is_runaway()
-        && let Some(command) = &failed.command
-    {
-        failed.advice += &latest_failure::debugging_advice(command);
+    if let Some(command) = &failed.command {
+        failed.advice += &runaway_advice(failing, command);
     }
     let diagnosis = Diagnosis::of_outcome(failing);
     failed.run = Some(ShownRun { seed: failing.seed, search: None, diagnosis });
