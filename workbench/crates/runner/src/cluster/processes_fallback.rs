@@ -20,6 +20,10 @@ use super::{Backlogged, NodeEvent};
 
 pub mod usage {
     pub type Usage = std::convert::Infallible;
+
+    pub(crate) fn resident_memory(_process: &str) -> u64 {
+        0
+    }
 }
 
 #[derive(Debug)]
@@ -38,6 +42,7 @@ impl Processes {
     pub fn set_paused_together(&self, _: &[usize], _: bool) {}
     pub fn starved(&mut self, _: impl Fn(usize) -> bool) -> Duration { match self.never {} }
     pub fn usage(&self, _: Duration, _: Duration) -> Option<Usage> { match self.never {} }
+    pub(crate) fn is_short_of_memory(&mut self, _: impl Fn() -> bool) -> bool { match self.never {} }
     pub(crate) fn check_memory(&mut self, _: u64) -> Option<Runaway> { match self.never {} }
     pub fn find_busy_waiting(&mut self, _: impl Fn(usize) -> bool) -> Option<String> { match self.never {} }
     pub fn longest_backlog(&self) -> Duration { match self.never {} }

@@ -325,6 +325,12 @@ impl Processes {
         })
     }
 
+    /// Whether nodes are starting and the machine's memory is nearly used up, so that a sample can't wait.
+    pub(crate) fn is_short_of_memory(&mut self, are_starting: impl Fn() -> bool) -> bool {
+        self.memory_limit.is_time_to_look(tokio::time::Instant::now(), are_starting)
+            && available_memory().is_some_and(|bytes| bytes < memory_limit::RESERVE)
+    }
+
     /// Checks the memory that the latest call of [`Processes::starved`] has measured, after so many client `requests`.
     pub(crate) fn check_memory(&mut self, requests: u64) -> Option<Runaway> {
         let sizes: Vec<u64> = self.nodes.iter().map(|node| node.starvation.memory).collect();

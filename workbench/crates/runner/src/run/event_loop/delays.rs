@@ -42,7 +42,11 @@ impl EventLoop<'_> {
         else {
             return;
         };
-        if !clock.is_window_over() {
+        let are_starting = || {
+            !self.watchdog.is_set_up()
+                || self.nodes.iter().any(|node| node.outage.is_none() && !node.has_answered_init)
+        };
+        if !processes.is_short_of_memory(are_starting) && !clock.is_window_over() {
             return;
         }
         let should_run = |node: usize| self.nodes[node].outage.is_none();
