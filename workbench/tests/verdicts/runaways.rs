@@ -175,3 +175,34 @@ fn a_message_that_keeps_doubling_is_stopped_with_its_size() {
     }
     assert_stopped::<Doubles>(&["grown too large: n1 sent 1.0 MB to n0", "2.000 s into", "gossip"]);
 }
+
+/// Reserves so many megabytes in `init`.
+struct Reserves<const MEGABYTES: usize>(Vec<Vec<u8>>);
+
+impl<const MEGABYTES: usize> Handler for Reserves<MEGABYTES> {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(_node: Node) -> Self {
+        Reserves((0..MEGABYTES / 10).map(|_| buffer(10)).collect())
+    }
+
+    async fn handle(&self, request: Value) -> Result<Value> {
+        black_box((&self.0, buffer(2)));
+        Ok(json!({"type": "echo_ok", "echo": request["echo"]}))
+    }
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn capacity_that_is_reserved_during_set_up_does_not_count() {
+    let outcome = judge_seed(&Program::of::<Reserves<200>>(), &options(), 1);
+    assert!(outcome.is_valid(), "{outcome:?}");
+}
+
+#[test]
+fn too_much_memory_during_set_up_is_not_called_growth() {
+    let error = judge_seed(&Program::of::<Reserves<1100>>(), &options(), 1).error.unwrap();
+    assert!(error.contains("during set-up") && error.contains("with_capacity"), "{error}");
+    assert!(!error.contains("grew") && !error.contains("only grows"), "{error}");
+}

@@ -27,6 +27,7 @@ use tokio::runtime::Handle;
 use world::time::Time;
 
 use super::failure;
+use super::processes::usage::resident_memory;
 use crate::debugger::{self, NodeStep};
 
 thread_local! {
@@ -92,6 +93,12 @@ pub(crate) struct Vitals {
     is_in_step: AtomicBool,
     spawns_in_step: Gauge,
     memory_before_step: Gauge,
+    /// Unlike `phase`, this can be read inside the allocator.
+    pub is_in_set_up: AtomicBool,
+    /// The size of this process when set-up first exceeded the limit on memory.
+    resident_at_limit: OnceLock<u64>,
+    /// What the nodes held at the end of set-up. It doesn't count towards the limit.
+    memory_of_set_up: Gauge,
     /// How many replies have arrived after their RPC had ended.
     pub late_replies: Gauge,
     /// The size of the messages of the latest simulated second.
@@ -146,14 +153,28 @@ impl Vitals {
 
     fn check_memory(&self) {
         self.halt_if_abandoned();
-        let bytes = memory::held();
+        let bytes = memory::held().saturating_sub(self.memory_of_set_up.get());
         if bytes <= self.max_memory() || self.is_run_over.load(Ordering::Relaxed) {
             return;
         }
-        let in_this_step = bytes.saturating_sub(self.memory_before_step.get());
+        let in_this_step = memory::held().saturating_sub(self.memory_before_step.get());
+        if self.is_in_set_up.load(Ordering::Relaxed) && self.is_only_reserved(bytes, in_this_step) {
+            return;
+        }
         let runtime = Handle::try_current();
         let alive_tasks = runtime.map_or(0, |runtime| runtime.metrics().num_alive_tasks()) as u64;
         self.halt_for(Halt::Memory(MemoryUse { bytes, in_this_step, alive_tasks }));
+    }
+
+    /// Whether the `bytes` beyond the limit are capacity that nothing has written to, and so cost no real memory.
+    fn is_only_reserved(&self, bytes: u64, in_this_step: u64) -> bool {
+        const MAX_PER_NODE: u64 = 1_000_000_000;
+        if in_this_step > MAX_PER_NODE || bytes > MAX_PER_NODE * self.nodes.get() {
+            return false;
+        }
+        let resident = resident_memory("self");
+        let is_known = resident > 0;
+        is_known && resident <= self.resident_at_limit.get_or_init(|| resident) + self.max_memory()
     }
 
     fn halt_for(&self, reason: Halt) -> ! {
@@ -225,10 +246,13 @@ impl Vitals {
 
     pub fn start_set_up(&self) {
         *self.phase.lock() = Timing::SetUp;
+        self.is_in_set_up.store(true, Ordering::Relaxed);
     }
 
     pub fn start_main_phase(&self) {
         *self.phase.lock() = Timing::Started(self.clock.get());
+        self.is_in_set_up.store(false, Ordering::Relaxed);
+        self.memory_of_set_up.set(memory::held());
     }
 
     /// The virtual time, once the main phase has started.

@@ -1,5 +1,7 @@
 //! Explains why a simulation has stalled or halted. Each explanation suggests only the causes that fit the figures.
 
+use std::sync::atomic::Ordering;
+
 use super::stall::PATIENCE;
 use crate::cluster::runaway::{Runaway, size};
 use crate::cluster::vitals::{Halt, MemoryUse, Vitals};
@@ -88,7 +90,10 @@ fn of_memory(used: MemoryUse, node: Option<&str>, vitals: &Vitals) -> Runaway {
     if let Some(node) = node.filter(|_| !is_gradual) {
         what += &format!(", and {node} is asking for more");
     }
-    let mut details = if !is_gradual {
+    let mut details = if vitals.is_in_set_up.load(Ordering::Relaxed) {
+        let buffers = "Look for a large buffer that a node creates when it starts, as with_capacity or a channel does.";
+        if is_gradual { buffers.to_owned() } else { format!("{buffers} {MISSING_AWAIT}") }
+    } else if !is_gradual {
         format!(
             "One task asked for {} without waiting. {MISSING_AWAIT} Otherwise, look for a collection that \
              keeps doubling.",
