@@ -54,7 +54,7 @@ test_stage() {
     cargo build --package "$package" --package shared-features --bins $unoptimised ||
         { fail $? "$folder does not compile" && return; }
     if has_own_tests "$folder"; then
-        # The test harness must not capture the output, or the simulation would not see what the nodes print.
+        # The test harness would hide the warnings of tests that pass, and keep some nodes' prints from the simulation.
         export RUST_TEST_NOCAPTURE=1
         cargo_test "$package" --tests -- --exact --skip no_rule_is_broken
         unset RUST_TEST_NOCAPTURE

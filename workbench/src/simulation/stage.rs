@@ -8,7 +8,8 @@ use std::{env, fmt, fs};
 
 use common::{Handler, Mutex};
 use runner::cluster::tasks::Program;
-use runner::system::{PanicTrace, test_log_file, without_test_capture};
+use runner::console::print_stderr;
+use runner::system::{PanicTrace, test_log_file, test_log_name, without_test_capture};
 use workbench_make::Workspace;
 use workbench_make::workspace::FlagsFor;
 use world::checker::Verdict;
@@ -117,10 +118,22 @@ fn simulated<H: Handler>(options: &Options, seed: u64, command: String) -> Simul
     let trace = PanicTrace::default();
     let program = Program::of::<H>().tracing_panics(&trace);
     let judged = without_test_capture(|| judge_run(program.clone(), options, seed));
-    eprint!("{}", trace.frames());
+    print_in_test(&trace.frames());
     let judged = judged.unwrap_or_else(|error| panic!("{error}\n\nThat was `{command}`"));
     warn_once(&program, &judged);
     Simulated { judged, command }
+}
+
+/// Like `eprint!`, which the test harness captures. Without capture, that macro needs the lock on stderr, which a node
+/// holds forever if it hangs inside a print.
+pub(crate) fn print_in_test(text: &str) {
+    let is_uncaptured = env::var_os("RUST_TEST_NOCAPTURE").is_some_and(|value| value != "0")
+        || env::args_os().any(|word| word == "--nocapture" || word == "--no-capture");
+    match text.strip_suffix('\n').unwrap_or(text) {
+        "" => {}
+        lines if is_uncaptured => print_stderr(lines),
+        lines => eprintln!("{lines}"),
+    }
 }
 
 /// Prints the mistakes that a test of the verdict would miss. A test has many runs, so each kind is printed only once.
@@ -136,7 +149,8 @@ fn warn_once(program: &Program, judged: &JudgedRun) {
     let advice = warnings(program, &[]).into_iter().map(|text| (text.clone(), wrap("", "", &text)));
     for (kind, text) in rows.chain(advice) {
         if !text.is_empty() && PRINTED.lock().insert(kind) {
-            eprintln!("\nWarning, in the valid run of seed {}:\n{text}", judged.info.seed);
+            let seed = judged.info.seed;
+            print_in_test(&format!("\nWarning, in the valid run of seed {seed}:\n{text}\n"));
         }
     }
 }
@@ -162,9 +176,8 @@ impl fmt::Display for Simulated {
         write!(f, "to reproduce this run: {}", self.command)?;
         let run = self.finished();
         let Some(logs) = RunLogs::of(&run) else { return Ok(()) };
-        let file = test_log_file();
-        let _ = fs::write(&file, logs.whole());
-        write!(f, "\n\n{}", logs.excerpt(&self.explanation(), MAX_LOG_LINES, &file))
+        let _ = fs::write(test_log_file(), logs.whole());
+        write!(f, "\n\n{}", logs.excerpt(&self.explanation(), MAX_LOG_LINES, &test_log_name()))
     }
 }
 

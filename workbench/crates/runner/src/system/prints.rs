@@ -34,15 +34,25 @@ pub fn without_test_capture<T: Send>(simulate: impl FnOnce() -> T + Send) -> T {
     if is_intercepted() { intercept::threads::without_capture(simulate) } else { simulate() }
 }
 
-/// A path in cargo's target folder for the logs of the current test.
+/// The file for the logs of the current test, relative to its workspace, so that the name is the same on every machine.
+#[doc(hidden)]
+pub fn test_log_name() -> PathBuf {
+    let package = env::var("CARGO_PKG_NAME").unwrap_or_default();
+    let test = thread::current().name().unwrap_or("test").replace("::", "-");
+    Path::new("target/logs").join(package).join(format!("{test}.txt"))
+}
+
+/// The whole path of [`test_log_name`]. Creates its folder.
 #[doc(hidden)]
 pub fn test_log_file() -> PathBuf {
-    let program = env::current_exe().unwrap_or_default();
-    let profile = program.ancestors().nth(2).unwrap_or(Path::new("target"));
-    let folder = profile.join("logs").join(env::var("CARGO_PKG_NAME").unwrap_or_default());
-    let _ = fs::create_dir_all(&folder);
-    let test = thread::current().name().unwrap_or("test").replace("::", "-");
-    folder.join(format!("{test}.txt"))
+    // Cargo starts a test in its package's folder.
+    let package = env::current_dir().unwrap_or_default();
+    let root = package.ancestors().find(|folder| folder.join("Cargo.lock").exists());
+    let file = root.unwrap_or(&package).join(test_log_name());
+    if let Some(folder) = file.parent() {
+        let _ = fs::create_dir_all(folder);
+    }
+    file
 }
 
 /// Adding text never allocates, because a node may print when memory has run out.
