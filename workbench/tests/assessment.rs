@@ -1,5 +1,6 @@
 //! A test in a project outside the clone asks the same question as `make test`.
 
+use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use common::{Handler, Node, Result};
@@ -36,30 +37,36 @@ fn a_misspelt_challenge_is_rejected() {
     Stage::with_challenge("mine", "3c");
 }
 
-/// Counts its requests in a static. That is harmless for an echo, but real nodes would generate the same IDs.
-struct CountsInStatic;
+/// Counts its requests in a static. Its IDs are unique whether or not nodes share that.
+struct CountsInStatic(Node);
 
 impl Handler for CountsInStatic {
     type Request = Value;
     type Response = Value;
 
-    fn init(_: Node) -> Self {
-        CountsInStatic
+    fn init(node: Node) -> Self {
+        CountsInStatic(node)
     }
 
-    async fn handle(&self, request: Value) -> Result<Value> {
+    async fn handle(&self, _request: Value) -> Result<Value> {
         static COUNT: AtomicU64 = AtomicU64::new(0);
         let count = COUNT.fetch_add(1, Ordering::Relaxed);
-        Ok(match request.get("echo") {
-            Some(echo) => json!({"type": "echo_ok", "echo": echo}),
-            None => json!({"type": "generate_ok", "id": count}),
-        })
+        Ok(json!({"type": "generate_ok", "id": [self.0.id(), count]}))
     }
 }
 
 #[test]
-#[should_panic(expected = "This test cannot judge ids, which keeps state in a static")]
-fn a_static_is_rejected_only_if_replies_depend_on_it() {
-    Stage::with_challenge("echoes", "echo").assert_meets_challenge::<CountsInStatic>();
-    Stage::with_challenge("ids", "unique-ids").assert_meets_challenge::<CountsInStatic>();
+fn a_static_does_not_fail_a_test() {
+    Stage::with_flags("ids", "-w unique-ids --time-limit 2")
+        .assert_meets_challenge::<CountsInStatic>();
+}
+
+#[test]
+fn a_passing_test_shows_the_command_that_decides_whether_a_static_matters() {
+    let mut test = Command::new(std::env::current_exe().unwrap());
+    test.args(["--exact", "assessment::a_static_does_not_fail_a_test"]);
+    let output = test.env_remove("RUST_TEST_NOCAPTURE").output().unwrap();
+    let shown = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success() && shown.starts_with("warning: ids has a static"), "{shown}");
+    assert!(shown.contains("cargo run --example simulate-ids -- sweep --seeds "), "{shown}");
 }

@@ -1,6 +1,5 @@
 //! Assesses a server inside a test, for projects that have no Makefile.
 
-use std::io::{self, Write};
 use std::ops::ControlFlow;
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
@@ -8,6 +7,8 @@ use std::time::Duration;
 
 use common::Handler;
 use runner::cluster::tasks::Program;
+use runner::console::print_stderr;
+use runner::system::without_test_capture;
 use runner::virtual_time::state_leak_evidence;
 use workbench_make::workspace::FlagsFor;
 use world::error::Error;
@@ -23,7 +24,7 @@ use crate::options::Options;
 use crate::options::words::values;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::simulation::finish_run;
-use crate::simulation::stage::Stage;
+use crate::simulation::stage::{Stage, print_in_test};
 use crate::sweep::{Next, Sweep};
 
 impl Stage {
@@ -40,11 +41,12 @@ impl Stage {
     ///
     /// Panics if the server fails. The message names the finding, the seed, and the command that explains the run.
     ///
-    /// All nodes of a test share every `static`, unlike real nodes. So this also panics if it finds that the server keeps
-    /// state in one. Any other static, such as a logger, only causes a warning.
+    /// All nodes of a test share every `static`, unlike real nodes. If the server has one, this prints a warning, even
+    /// in a test that passes. The warning has a command that separates the nodes.
     pub fn assert_meets_challenge<H: Handler>(&self) {
-        match assess(self, Program::of::<H>()) {
-            Ok(Ok(report)) => eprint!("{report}"),
+        let program = Program::of::<H>();
+        match without_test_capture(|| assess(self, program)) {
+            Ok(Ok(report)) => print_in_test(&report),
             Ok(Err(report)) => panic!("{report}"),
             Err(error) => panic!("{error}"),
         }
@@ -63,7 +65,10 @@ fn flags_of(challenge: &str) -> Result<String, Error> {
 fn assess(stage: &Stage, program: Program) -> Result<Result<String, String>, Error> {
     let requirements = &assignment(stage)?.requirements()?;
     let tester = &InProcess { name: &stage.name, program };
-    tester.check_statics(&requirements.flags)?;
+    if let Some(warning) = tester.warning_of_statics(&requirements.flags)? {
+        // The harness would hide the `eprintln!` of a test that passes.
+        print_stderr(&warning);
+    }
     let seeds = default_seeds(&requirements.flags);
     let assessor = Assessor { requirements, seeds, tester, progress: &Silent };
 
@@ -102,48 +107,34 @@ struct InProcess<'a> {
 }
 
 impl InProcess<'_> {
-    /// `make test` can give each node a process, and so its own statics, but a test can't. Fails if that makes a
-    /// difference, and warns if it might.
-    fn check_statics(&self, flags: &[String]) -> Result<(), Error> {
+    /// `make test` can give each node a process, and so its own statics, but a test can't. Nor can it tell whether that
+    /// matters: a shared counter changes the replies, but they may be right either way.
+    fn warning_of_statics(&self, flags: &[String]) -> Result<Option<String>, Error> {
         let name = self.name;
-        let flags_in_words: Vec<String> = flags.iter().map(quoted).collect();
-        let explain = |problem: String| {
-            let text = format!(
-                "{problem} In a test, all nodes and runs share a static, but real nodes don't. Keep the state in fields \
-                 of your server, or use this command, which can separate the nodes:"
-            );
-            let command = format!(
-                "cargo run --example simulate-{name} -- sweep --seeds {} {}",
-                default_seeds(flags),
-                flags_in_words.join(" ")
-            );
-            format!("{}  {command}", wrap("", "", &text))
-        };
-
         let evidence = state_leak_evidence(&self.program, &parse(flags)?.run_settings());
-        let warning = match (self.program.own_static(), evidence) {
-            (None, None) => return Ok(()),
-            (Some(variable), Some(evidence)) => {
-                return Err(Error::Asked(explain(format!(
-                    "This test cannot judge {name}, which keeps state in a static, such as {variable}. {evidence}"
-                ))));
-            }
-            (Some(variable), None) => explain(format!(
-                "warning: if the replies of {name} depend on a static, such as {variable}, this test's verdict may be wrong."
-            )),
-            // The static is in another crate, or the program has no symbols.
-            (None, Some(evidence)) => wrap(
-                "",
-                "",
-                &format!(
-                    "warning: {name} keeps state in a static or a file, which simulated nodes share, so this test's \
-                 verdict may be wrong. {evidence} Run it as real processes too."
+        let (state, command) = match (self.program.own_static(), &evidence) {
+            (None, None) => return Ok(None),
+            (Some(variable), _) => (
+                format!("has a static, such as {variable}"),
+                format!(
+                    "cargo run --example simulate-{name} -- sweep --seeds {}",
+                    default_seeds(flags)
                 ),
             ),
+            // The static is in another crate, or the program has no symbols. Only real processes are sure to separate it.
+            (None, Some(_)) => (
+                "keeps state in a static or a file".to_owned(),
+                format!("cargo build && workbench sweep --bin target/debug/{name}"),
+            ),
         };
-        // The harness would hide the `eprintln!` of a test that passes.
-        let _ = writeln!(io::stderr(), "{warning}");
-        Ok(())
+
+        let text = format!(
+            "warning: {name} {state}. All nodes and runs of a test share it, unlike real nodes, so this test's \
+             verdict may be wrong. {} Keep the state in fields of your server, or let this command decide:",
+            evidence.unwrap_or_default()
+        );
+        let flags: Vec<String> = flags.iter().map(quoted).collect();
+        Ok(Some(format!("{}  {command} {}", wrap("", "", &text), flags.join(" "))))
     }
 }
 
