@@ -188,7 +188,7 @@ fn a_stack_overflow_can_be_debugged() {
 }
 
 fn the_commands_agree_on_where_to_debug_a_runaway() {
-    let answers = Answers::about("uses:large-message", |_| ());
+    let answers = Answers::about("uses:large-message", add_checkpoint_with_partition);
     for output in [&answers.watch, &answers.test.stdout, &answers.progress] {
         assert_says(output, "To debug it: make debug MODULE=my-stage ");
         assert_says(output, " AT=n");
