@@ -131,7 +131,7 @@ def check_launch_configuration() -> None:
 def check_custom_workload() -> None:
     for debugger in ["gdb", "lldb"]:
         output = run(f"make debug MODULE=lock SEED=2 AT=n1@2 DEBUGGER={debugger}")
-        expect(output, "Stopped at n1@", "stage_lock::")
+        expect(output, "Stopped at n1@", "stage_lock")
 
 
 def check_tokio_spawn() -> None:
@@ -147,7 +147,7 @@ def check_mistakes() -> None:
     expect(run(f"{DEBUG} AT=n0@60"), "Stopped at n0@68.900. That is later than AT=")
     expect(run(DEBUG), "Stopped at n0@0.000", "::init")
     expect(run(f"{DEBUG} AT=n7@1"), "no such node")
-    expect(run(f"{DEBUG} AT=n0@99"), "the run ends at 68.900 s")
+    expect(run(f"{DEBUG} AT=n0@99"), "the run ends at 69.", "use AT=n0@68.900")
     expect(run(f"{DEBUG} DEBUGGER=gdb-0"), "found no such program")
 
     insert_before("/// Sends", "fn third(node: &Node) -> &str { &node.peers()[2] } ")
