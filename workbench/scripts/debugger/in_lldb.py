@@ -29,8 +29,15 @@ def enter_own_code(session: Session, target: lldb.SBTarget) -> bool:
     process = target.GetProcess()
     while process.GetState() == lldb.eStateStopped:
         thread = process.GetSelectedThread()
-        move = session.next_move(position_of(thread))
-        if move == "stop" or thread.GetStopReason() == lldb.eStopReasonSignal:
+        if thread.GetStopReason() in (
+            lldb.eStopReasonSignal,
+            lldb.eStopReasonException,
+        ):
+            return True
+        position = position_of(thread)
+        move = session.next_move(position)
+        if move == "stop":
+            print(session.describe_stop(position))
             return True
         if move == "next":
             thread.StepOver()
@@ -42,9 +49,12 @@ def enter_own_code(session: Session, target: lldb.SBTarget) -> bool:
 def __lldb_init_module(debugger: lldb.SBDebugger, _globals: object) -> None:
     session = Session()
     scripts = rust_scripts()
+    debugger.HandleCommand(f'command script import "{scripts}/lldb_lookup.py"')
+    # Later versions of Rust don't have this file, and register their printers on import.
+    commands = scripts / "lldb_commands"
+    if commands.exists():
+        debugger.HandleCommand(f'command source --silent-run true "{commands}"')
     for command in [
-        f'command script import "{scripts}/lldb_lookup.py"',
-        f'command source --silent-run true "{scripts}/lldb_commands"',
         f"settings set target.process.thread.step-avoid-regexp {LIBRARIES}",
         "settings set interpreter.prompt-on-quit false",
         f"type summary add --category stage --summary-string ... --regex '{OPAQUE_TYPES}'",

@@ -36,6 +36,7 @@ use crate::options::Options;
 use crate::options::words::without_flags;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::stricter::notes_on_seed;
+use crate::simulation::warnings::runaway_advice;
 
 /// Why Maelstrom may pass a server that misses a checkpoint.
 const CHECKPOINT_NOTE: &str = "A checkpoint is a scripted run, which Maelstrom doesn't have.\n";
@@ -346,9 +347,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         if let Failure::Run(run) = failure {
             let command = self.reproduce_run(run);
             text += &format!("{}To see why: {command}\n", self.notes(run));
-            if run.outcome.is_runaway() {
-                text += &latest_failure::debugging_advice(&command);
-            }
+            text += &runaway_advice(&run.outcome, &command);
             if let Some(broken) = self.find_broken_rule(run).await? {
                 text += &format!("\nA rule test fails too, which may be the cause.\n\n{broken}");
             }

@@ -20,6 +20,7 @@ use super::subprocess::runtime::until_ctrl_c;
 use super::subprocess::stage_program::{EXAMPLES, StageProgram, stage_crate};
 use crate::assessment::{Assessed, Assessor, Assignment, Failure, default_seeds};
 use crate::challenge::{read_course, read_workspace};
+use crate::simulation::warnings::runaway_advice;
 
 const MAX_REASON_CHARS: usize = 60;
 
@@ -247,6 +248,7 @@ impl<'a> CourseTable<'a> {
                 let command = assessor.explain_command(&failure).unwrap_or(test);
                 let mut result = StageResult::failed(&describe(&failure), &command);
                 if let Failure::Run(run) = &failure {
+                    result.advice += &runaway_advice(&run.outcome, &command);
                     result.advice += &assessor.notes(run);
                 }
                 result

@@ -12,6 +12,7 @@ use crate::command::shrinking::SHRINK_FURTHER;
 use crate::command::watch::failed_round::{FailedRound, FailurePart, ShownRun};
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took};
 use crate::command::watch::subject::WatchSubject;
+use crate::simulation::warnings::runaway_advice;
 
 /// A failure whose evidence is known.
 pub(super) struct Explained<'a> {
@@ -96,9 +97,7 @@ impl<O: Observer> Round<'_, O> {
             failed.notes +=
                 &format!("The run can't be shown: {}\n", rerun.why_undiagnosed().await?);
         }
-        if outcome.is_runaway() {
-            failed.advice += &latest_failure::debugging_advice(&command);
-        }
+        failed.advice += &runaway_advice(outcome, &command);
         Ok(Explained {
             failed: failed.with_run(whole(Diagnosis::of_outcome(outcome))),
             rerun: None,
