@@ -10,8 +10,7 @@ status=0 summary=''
 tested_stages=''
 # The tests of known-bad nodes that `make test` leaves to `make test-rest`.
 slow_tests='after_faults::every_check_finds table::every_invalid_run requirements::a_sweep storms::'
-many_servers='--config .cargo/many-servers.toml'
-unoptimised='--config .cargo/unoptimised.toml'
+unoptimised='--profile dev --config .cargo/unoptimised.toml'
 
 # `command` would also avoid the recursion, but in bash 3.2 its failure ends the script, even before `||`.
 cargo() { env ${CARGO:-cargo} "$@"; }
@@ -98,7 +97,7 @@ test_quickly() {
     # This reuses the libraries that `make run` has built.
     cargo_test "common shared-features" --tests $unoptimised
     summarise common
-    cargo_test "verdict-tests $top_level_stages" $many_servers --test all -- \
+    cargo_test "verdict-tests $top_level_stages" --test all -- \
         $(printf -- '--skip %s ' $slow_tests)
     summarise "the top-level stages and the known-bad nodes"
     # One at a time, so that a stage that doesn't compile yet doesn't stop the others.
@@ -141,11 +140,11 @@ test_packages() {
     group_packages "$@"
     cargo_test "$libraries" --tests $unoptimised
     # For these stages, `--tests` would also build two test programs that contain no test.
-    cargo_test "$stages" $many_servers --test '*'
+    cargo_test "$stages" --test '*'
     # The tests named PAGE.md come last, because with INSTA_UPDATE, the others can change the pages.
-    cargo_test "$others" $many_servers --tests -- --skip .md
-    cargo_test "$others" $many_servers --test book
-    cargo_test "$selected" $many_servers --doc
+    cargo_test "$others" --tests -- --skip .md
+    cargo_test "$others" --test book
+    cargo_test "$selected" --doc
 }
 
 # Simulates as on a system where calls to the C library can't be intercepted. With the same packages as in
@@ -153,8 +152,8 @@ test_packages() {
 test_without_interception() {
     group_packages "$all_packages"
     export WORKBENCH_NO_INTERCEPTION=1
-    cargo_test "$others" $many_servers --test all -- standard_library:: outages::statics::
-    cargo_test "$others" $many_servers --test processes -- without_interception
+    cargo_test "$others" --test all -- standard_library:: outages::statics::
+    cargo_test "$others" --test processes -- without_interception
 }
 
 # Prints the package whose folder most closely encloses a file.
@@ -201,12 +200,10 @@ test_changes() {
     echo "Tested for the changes since $base:$selected"
 }
 
-build_simulation() { (CARGO="${CARGO:-cargo} $many_servers" && export CARGO && make_program --build-simulation "$1"); }
-
 # Tests a report and the book's first page in a browser.
 test_first_pages() {
-    cargo build $many_servers --package workbench --features allocator
-    for stage in $top_level_stages; do build_simulation "$stage"; done
+    cargo build --package workbench --features allocator
+    for stage in $top_level_stages; do make_program --build-simulation "$stage"; done
     for filter in report::the_verdict start_here::; do
         cargo_test browser-tests $unoptimised --test browser -- "$filter"
     done
@@ -215,10 +212,10 @@ test_first_pages() {
 test_in_browser() {
     # Only some shells expand the ~ in CHROMIUM=~/chromium.
     case ${CHROMIUM:-} in \~/*) CHROMIUM=$HOME/${CHROMIUM#??} ;; esac
-    cargo build $many_servers --package workbench --package book-puzzles --bins --features allocator
+    cargo build --profile test --package workbench --package book-puzzles --bins --features allocator
     # The browser tests run the simulations of the stages that they mention.
     for stage in $tutorial_stages; do
-        ! grep -rqsF -e "$stage" workbench/crates/browser-tests/tests || build_simulation "$stage"
+        ! grep -rqsF -e "$stage" workbench/crates/browser-tests/tests || make_program --build-simulation "$stage"
     done
     cargo_test browser-tests $unoptimised
 }
@@ -248,7 +245,7 @@ all:)
     ;;
 rest:)
     # With the same packages as in `test_quickly`, cargo builds nothing again.
-    cargo_test "verdict-tests $top_level_stages" $many_servers --test all -- $slow_tests
+    cargo_test "verdict-tests $top_level_stages" --test all -- $slow_tests
     tested_stages=$top_level_stages
     test_packages "$all_packages" "common verdict-tests"
     ;;

@@ -62,6 +62,7 @@ fn later_commands_reuse_the_first_simulation() {
         "make test",
         "make test MODULE=echo",
         "cargo run --package workbench --features allocator",
+        "cargo test",
         "cargo test --package workbench",
         "cargo test --package contract-tests",
         "cargo test --package book-runs",

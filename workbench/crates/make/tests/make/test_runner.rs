@@ -51,7 +51,7 @@ fn workspace() -> Folder {
 /// The recorded calls of cargo, without the words that most of them share.
 fn calls(folder: &Folder) -> String {
     let calls = folder.called("bin/cargo").unwrap_or_default();
-    let shared = ["test --no-fail-fast ", "--package ", "--config .cargo/many-servers.toml "];
+    let shared = ["test --no-fail-fast ", "--package "];
     shared.iter().fold(calls, |calls, words| calls.replace(words, ""))
 }
 
@@ -183,7 +183,7 @@ fn make_test_all_omits_readers_stages_and_builds_unit_tests_only_for_stages_that
     folder.shell("make test-all").succeeds();
     let after_stages = "book-runs second-stage workbench --tests -- --skip .md; \
         book-runs second-stage workbench --test book; book-runs common echo second-stage workbench --doc;";
-    let common = "common --tests --config .cargo/unoptimised.toml";
+    let common = "common --tests --profile dev --config .cargo/unoptimised.toml";
     assert_eq!(calls(&folder), format!("{common}; echo --test *; {after_stages}"));
     folder.shell("make test-rest").succeeds();
     let slow = "verdict-tests echo second-stage --test all -- after_faults::every_check_finds \
