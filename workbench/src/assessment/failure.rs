@@ -16,7 +16,7 @@ pub enum Failure {
         /// The command that reproduces the run, if a node ended the program.
         command: Option<String>,
     },
-    Run(Box<FailingRun>),
+    Run(Box<FirstFailure>),
     /// The machine was too busy to judge some runs of real processes.
     Overloaded {
         spoiled: u64,
@@ -30,7 +30,7 @@ pub enum Failure {
 }
 
 /// The first run of a checkpoint, or of the sweep, that isn't valid.
-pub struct FailingRun {
+pub struct FirstFailure {
     pub outcome: SeedOutcome,
     /// `None` for a run of the sweep.
     pub missed: Option<MissedCheckpoint>,
@@ -42,7 +42,7 @@ pub struct MissedCheckpoint {
     pub checkpoint: Checkpoint,
 }
 
-impl FailingRun {
+impl FirstFailure {
     /// Such as `seed 3` or `checkpoint 2 of 3 (a restart)`.
     pub fn origin(&self) -> String {
         match &self.missed {

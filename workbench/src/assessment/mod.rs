@@ -28,7 +28,7 @@ use world::text::wrap;
 
 pub use self::diagnosis::Diagnosis;
 use self::failure::MissedCheckpoint;
-pub use self::failure::{FailingRun, Failure};
+pub use self::failure::{Failure, FirstFailure};
 pub use self::requirements::{Assessed, Assignment, Requirements, default_seeds};
 pub use self::swept::Swept;
 use crate::checkpoint::{self, Checkpoint};
@@ -152,7 +152,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
             }
             if let Some(outcome) = failing {
                 let missed = Some(MissedCheckpoint { label, checkpoint: checkpoint.clone() });
-                return Ok(Some(Failure::Run(Box::new(FailingRun { outcome, missed }))));
+                return Ok(Some(Failure::Run(Box::new(FirstFailure { outcome, missed }))));
             }
             self.progress.checkpoint_is_reached(&title);
         }
@@ -198,7 +198,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
 
     /// The output of a failing rule test, if that may explain `run`. Its few steps are usually clearer than the run, and
     /// they name the rule.
-    pub async fn find_broken_rule(&self, run: &FailingRun) -> Result<Option<String>, Error> {
+    pub async fn find_broken_rule(&self, run: &FirstFailure) -> Result<Option<String>, Error> {
         if !run.suggests_broken_rule() {
             return Ok(None);
         }
@@ -242,11 +242,11 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
                 return Ok(Some(Failure::Unfinished { part: part.to_owned(), output, command }));
             }
         }
-        Ok(failing.map(|outcome| Failure::Run(Box::new(FailingRun { outcome, missed: None }))))
+        Ok(failing.map(|outcome| Failure::Run(Box::new(FirstFailure { outcome, missed: None }))))
     }
 
     /// The flags with which `run` has failed, except its seed.
-    pub fn flags_of(&self, run: &FailingRun) -> Vec<String> {
+    pub fn flags_of(&self, run: &FirstFailure) -> Vec<String> {
         match &run.missed {
             Some(missed) => self.checkpoint_flags(&missed.checkpoint),
             None => self.requirements.flags.clone(),
@@ -282,7 +282,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
     }
 
     /// The command that reproduces and explains a failing run.
-    pub fn reproduce_run(&self, FailingRun { outcome, missed }: &FailingRun) -> String {
+    pub fn reproduce_run(&self, FirstFailure { outcome, missed }: &FirstFailure) -> String {
         match missed {
             Some(missed) => self.reproduce_checkpoint(&missed.checkpoint, outcome.seed),
             None => self.reproduce(outcome.seed),
@@ -299,7 +299,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
     }
 
     /// Lines that say why Maelstrom may pass a server that fails this run.
-    pub fn notes(&self, FailingRun { outcome, missed }: &FailingRun) -> String {
+    pub fn notes(&self, FirstFailure { outcome, missed }: &FirstFailure) -> String {
         if missed.is_some() {
             return CHECKPOINT_NOTE.to_owned();
         }

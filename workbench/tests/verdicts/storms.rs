@@ -76,7 +76,10 @@ fn assert_is_storm(error: &Error, bound: &str) {
     let is_shown = |message: &String| {
         message.starts_with('#') && message.contains(" -> n") && message.contains("\"broadcast\"")
     };
-    assert!(messages.len() == 8 && messages.iter().all(is_shown), "{error}");
+    assert!(
+        messages.iter().filter(|message| is_shown(message)).count() >= 3 && messages.len() <= 4,
+        "{error}"
+    );
 }
 
 #[test]

@@ -152,7 +152,10 @@ fn a_shrunk_checkpoint_fails_with_its_server_and_passes_with_our_stage() {
             let options = Options::of_scenario(scenario).unwrap();
             let fails = |seed: &u64| sweep(&server, &options, *seed..=*seed).is_err();
             let seed = (1..=SEEDS).find(fails).unwrap();
-            let shrunk = shrink(&server, &options, seed, |_, _| true).unwrap();
+            let Ok(shrunk) = shrink(&server, &options, seed, |_, _| true) else {
+                surprises.push(format!("{challenge}, {}: it is not shrunk", checkpoint.name));
+                continue;
+            };
             let smallest = shrunk.options(&options, seed).unwrap();
 
             let seeds = shrunk.case.seed..=shrunk.case.seed;

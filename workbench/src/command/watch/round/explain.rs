@@ -7,7 +7,7 @@ use world::error::Error;
 
 use super::runs::SeedRerun;
 use super::{Build, Round};
-use crate::assessment::{Diagnosis, FailingRun, Swept};
+use crate::assessment::{Diagnosis, FirstFailure, Swept};
 use crate::command::shrinking::SHRINK_FURTHER;
 use crate::command::watch::failed_round::{FailedRound, FailurePart, ShownRun};
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took};
@@ -25,7 +25,7 @@ impl<O: Observer> Round<'_, O> {
     /// Shows a failing run of a checkpoint or of the sweep.
     pub(super) async fn show_failure(
         &self,
-        failing: &FailingRun,
+        failing: &FirstFailure,
         swept: &Swept,
         build: Option<&Build>,
     ) -> Result<RoundOutcome, Error> {
@@ -61,7 +61,7 @@ impl<O: Observer> Round<'_, O> {
     /// Finds the smallest run that fails in the same way. If that isn't possible, diagnoses the whole run.
     async fn explain(
         &self,
-        failing: &FailingRun,
+        failing: &FirstFailure,
         build: Option<&Build>,
     ) -> Result<Explained<'_>, Error> {
         let (outcome, flags) = (&failing.outcome, self.assessor().flags_of(failing));
@@ -105,7 +105,7 @@ impl<O: Observer> Round<'_, O> {
     }
 
     /// Reports a failure as soon as it is found.
-    fn announce(&self, failing: &FailingRun, build: Option<&Build>) {
+    fn announce(&self, failing: &FirstFailure, build: Option<&Build>) {
         let headline = match build {
             Some(build) => format!("{} {build}", failing.headline()),
             None => failing.headline(),
@@ -128,7 +128,7 @@ impl<O: Observer> Round<'_, O> {
     fn smallest_run<'a>(
         &self,
         mut failed: FailedRound,
-        failing: &FailingRun,
+        failing: &FirstFailure,
         mut shrunk: SeedRerun<'a>,
     ) -> Result<Explained<'a>, Error> {
         let search = shrunk.search.take();
