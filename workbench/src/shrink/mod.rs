@@ -236,12 +236,8 @@ fn first_paragraph(
 ) -> Option<Paragraph> {
     const MAX_ADDED: usize = 3;
     let paragraph = explanation.paragraphs(&info.partitions).next()?;
-    let is_missing = |outage: &Outage, paragraph: &Paragraph| {
-        let time = format!(" {}", outage.from);
-        let mut lines = paragraph.lines.iter().filter(|line| !line.starts_with("not shown"));
-        !lines.any(|line| line.contains(&time) && (line.contains("kill") || line.contains("pause")))
-    };
-    if !interrupting.iter().any(|outage| is_missing(outage, &paragraph)) {
+    let described = explanation.described_outages(&info.partitions);
+    if interrupting.iter().all(|outage| described.contains(&outage.from)) {
         return Some(paragraph);
     }
     explanation

@@ -384,6 +384,10 @@ impl Reason for DuplicatedId {
         vec![]
     }
 
+    fn described_outages(&self) -> Vec<Time> {
+        self.issues.iter().filter_map(|issue| Some(issue.outage.as_ref()?.from)).collect()
+    }
+
     fn focus(&self) -> Focus {
         let words = format!("who returned ID {}", shown(&self.id));
         let issues = self.issues.iter().map(|issue| (issue.node.clone(), issue.at));

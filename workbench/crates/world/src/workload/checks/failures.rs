@@ -254,6 +254,10 @@ impl Reason for FailedRequest {
         paragraph
     }
 
+    fn described_outages(&self) -> Vec<Time> {
+        self.outages.iter().take(MAX_OUTAGES).map(|outage| outage.from).collect()
+    }
+
     fn focus(&self) -> Focus {
         let words = format!("the request to {} that failed", self.node);
         Focus { words, messages: FocusMessages::AskedAt(vec![(self.node.clone(), self.invoked)]) }

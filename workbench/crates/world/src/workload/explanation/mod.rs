@@ -54,6 +54,12 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
         self.focus().operations()
     }
 
+    /// The start of each outage that `in_words` describes.
+    #[doc(hidden)]
+    fn described_outages(&self) -> Vec<Time> {
+        vec![]
+    }
+
     /// Whether the last sentence from `in_words` says that no cause was found. That sentence is removed if notes about
     /// a cause are added later.
     fn reports_no_cause(&self) -> bool {
@@ -104,6 +110,10 @@ impl Reason for Annotated {
 
     fn suspects(&self) -> Vec<(String, Time)> {
         self.reason.suspects()
+    }
+
+    fn described_outages(&self) -> Vec<Time> {
+        self.reason.described_outages()
     }
 
     fn reports_no_cause(&self) -> bool {
@@ -273,6 +283,15 @@ impl Explanation {
             lines.extend(outage_notes::describe(&self.outages, &reason.suspects(), paragraph.at));
             paragraph
         })
+    }
+
+    /// The start of each outage that the first paragraph describes.
+    #[doc(hidden)]
+    pub fn described_outages(&self, partitions: &[PartitionRecord]) -> Vec<Time> {
+        let Some(reason) = self.reasons.first() else { return vec![] };
+        let at = reason.in_words(partitions).at;
+        let (noted, _) = outage_notes::choose(&self.outages, &reason.suspects(), at);
+        noted.into_iter().map(|outage| outage.from).chain(reason.described_outages()).collect()
     }
 
     /// Summarises the violations that weren't displayed: `Not shown: 13 lost values; see results.json`.

@@ -18,8 +18,18 @@ const PAUSE_MATTERS_FOR: Duration = Duration::from_secs(5);
 /// Describes the `outages` that may explain a violation. `suspects` lists the nodes involved, each with a cutoff time.
 /// A node's outages after its cutoff are ignored. `at` is the time of the violation.
 pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time) -> Vec<String> {
+    let (described, omitted) = choose(outages, suspects, at);
+    described.into_iter().map(Outage::in_words).chain(count(&omitted)).collect()
+}
+
+/// The outages that [`describe`] describes, and those that it only counts.
+pub(super) fn choose<'a>(
+    outages: &'a [Outage],
+    suspects: &[(String, Time)],
+    at: Time,
+) -> (Vec<&'a Outage>, Vec<&'a Outage>) {
     let times = || suspects.iter().map(|(_, time)| *time);
-    let Some(end) = times().max() else { return vec![] };
+    let Some(end) = times().max() else { return (vec![], vec![]) };
     let start = times().fold(at, Time::min);
     let relevant = by_relevance(outages, suspects, start, end);
     let mut described = relevant[..relevant.len().min(MAX_DESCRIBED)].to_vec();
@@ -31,8 +41,8 @@ pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time
             || (is_kill(outage) && !outage.is_destruction() && (start..=end).contains(&outage.from))
     };
     let omitted = outages.iter().filter(matters).filter(|outage| !described.contains(outage));
-    let omitted = count(&omitted.collect::<Vec<_>>());
-    described.into_iter().map(Outage::in_words).chain(omitted).collect()
+    let omitted = omitted.collect();
+    (described, omitted)
 }
 
 /// The outages that may explain a violation, most relevant first. `start` is the time when the violation begins.

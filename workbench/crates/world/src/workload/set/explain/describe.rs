@@ -107,6 +107,11 @@ impl Reason for MissingValue {
         ends.collect()
     }
 
+    fn described_outages(&self) -> Vec<Time> {
+        let kills = self.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from));
+        kills.chain(self.killed).collect()
+    }
+
     fn focus(&self) -> Focus {
         let words = format!("what happened to value {}", self.value);
         Focus { words, messages: FocusMessages::Value(self.value) }
