@@ -15,7 +15,6 @@ use std::collections::BTreeSet;
 
 use world::endpoint::Endpoint;
 use world::json::fields::Fields;
-use world::workload::Paragraph;
 
 use crate::report::message_window::Message;
 
@@ -98,13 +97,6 @@ impl<'a> CallFilter<'a> {
 pub fn key(message: &Message) -> Option<&str> {
     let Endpoint::Service(_) = message.dest else { return None };
     Some(Fields::read(message.body.get()).ok()?.get("key")?.get())
-}
-
-/// Extracts the keys that are mentioned in the explanation of a transaction anomaly, such as `7` from `key 7`.
-pub fn keys_named_in(paragraph: &Paragraph) -> Vec<String> {
-    let rests = paragraph.lines.iter().flat_map(|line| line.split("key ").skip(1));
-    let keys = rests.map(|rest| rest.chars().take_while(char::is_ascii_digit).collect::<String>());
-    keys.filter(|key| !key.is_empty()).collect()
 }
 
 /// Whether `txn_key` is a number in the call's `key`, or the name of a field in its body.

@@ -120,7 +120,7 @@ struct CheckFindings {
     violation: Option<FirstViolation>,
     /// The first finding of an invalid run.
     finding: Option<Finding>,
-    /// The keys that the first explanation names.
+    /// The keys of the first violation's transactions.
     txn_keys: Vec<String>,
 }
 
@@ -134,11 +134,10 @@ impl CheckFindings {
             explanation = results.explain(&info.nodes, history, io::empty()).unwrap_or_default();
         }
 
-        let first_paragraph = explanation.paragraphs(&info.partitions).next();
         CheckFindings {
             violation: FirstViolation::of(info, history, results.as_ref(), &explanation),
             finding: results.and_then(|results| results.findings().first().copied()),
-            txn_keys: first_paragraph.iter().flat_map(calls::keys_named_in).collect(),
+            txn_keys: explanation.reasons.first().map(|reason| reason.keys()).unwrap_or_default(),
         }
     }
 }

@@ -54,6 +54,12 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
         self.focus().operations()
     }
 
+    /// The keys that the violation's transactions read or write.
+    #[doc(hidden)]
+    fn keys(&self) -> Vec<String> {
+        vec![]
+    }
+
     /// The start of each outage that `in_words` describes.
     #[doc(hidden)]
     fn described_outages(&self) -> Vec<Time> {
@@ -110,6 +116,10 @@ impl Reason for Annotated {
 
     fn suspects(&self) -> Vec<(String, Time)> {
         self.reason.suspects()
+    }
+
+    fn keys(&self) -> Vec<String> {
+        self.reason.keys()
     }
 
     fn described_outages(&self) -> Vec<Time> {

@@ -76,6 +76,14 @@ impl Explainer<'_> {
             transactions: transactions.collect(),
             sentences,
             final_reads: self.final_reads(evidence),
+            keys: named.iter().flat_map(|index| self.keys_of(*index)).collect(),
+        })
+    }
+
+    fn keys_of(&self, transaction: usize) -> impl Iterator<Item = String> {
+        (0..self.transactions.all[transaction].steps().len()).map(move |step| {
+            let key = self.transactions.micro_operation(StepId { transaction, step }).key;
+            self.notation.value(&self.transactions.known.keys[key].name)
         })
     }
 

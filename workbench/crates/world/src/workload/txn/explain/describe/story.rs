@@ -36,6 +36,9 @@ pub struct AnomalyStory {
     /// The node and the start time of each final read that the sentences mention.
     #[serde(skip)]
     pub final_reads: Vec<(String, Time)>,
+    /// The keys that the transactions read or write.
+    #[serde(skip)]
+    pub keys: Vec<String>,
 }
 
 /// A transaction, as it appears in an explanation.
@@ -128,6 +131,10 @@ impl Reason for AnomalyStory {
     fn focus(&self) -> Focus {
         let words = format!("the {}", self.noun);
         Focus { words, messages: FocusMessages::AskedAt(self.asked()) }
+    }
+
+    fn keys(&self) -> Vec<String> {
+        self.keys.clone()
     }
 
     fn suspects(&self) -> Vec<(String, Time)> {
