@@ -59,6 +59,9 @@ pub struct FailedRuns {
     pub details: Option<String>,
 }
 
+/// Separates the kinds in [`PassedRuns::with`].
+const AND: &str = " and ";
+
 pub(super) const NO_PARTITION: &str = "no partition";
 
 /// Valid runs that had the same kinds of faults. Runs that had only partitions are grouped by partition shape.
@@ -173,7 +176,7 @@ impl RunGroups {
         let with = match shapes[..] {
             _ if has_outages => joined(faults, "and"),
             [] => NO_PARTITION.into(),
-            _ => shapes.join(" and "),
+            _ => shapes.join(AND),
         };
         let group = self.passed.entry(with.clone()).or_insert_with(|| PassedRuns {
             with,
@@ -226,9 +229,14 @@ impl RunGroups {
 }
 
 impl PassedRuns {
+    /// The faults or partition shapes that `with` lists.
+    pub(crate) fn kinds(&self) -> impl Iterator<Item = &str> {
+        self.with.split(AND)
+    }
+
     /// Describes the group's faults, as in `the partition shape majority`. This completes the phrase "runs with …".
     pub fn partitions(&self) -> String {
-        let shapes = if self.with.contains(" and ") { "shapes" } else { "shape" };
+        let shapes = if self.kinds().count() > 1 { "shapes" } else { "shape" };
         match self.with.as_str() {
             with if self.has_outages || with == NO_PARTITION => with.to_owned(),
             with => format!("the partition {shapes} {with}"),
