@@ -61,6 +61,7 @@ impl Disk {
         // A `BufWriter` is faster than a bare `Vec`, because it lets the compiler inline serde's many small writes.
         let mut writer = BufWriter::new(Vec::new());
         serde_json::to_writer(&mut writer, value).inspect_err(|why| {
+            // The workbench parses this line.
             (self.log)(format!("a value for the disk was not stored: {why}"));
         })?;
         Ok(writer.into_inner()?)
@@ -70,6 +71,7 @@ impl Disk {
         serde_json::from_slice(bytes).inspect_err(|why| {
             // Incomplete JSON comes from a crash during a write, and not from a wrong type.
             if why.is_data() {
+                // The workbench parses this line.
                 (self.log)(format!("the value on the disk was not loaded: {why}"));
             }
         })

@@ -55,6 +55,7 @@ impl Message {
         });
         message.map_err(|why| {
             let line = excerpt(line.trim_ascii());
+            // The workbench parses this line.
             let text = format!("this line is not a message ({why}): {line}");
             Error::new(ErrorCode::MalformedRequest, text)
         })

@@ -22,7 +22,7 @@ pub struct Panic {
 impl fmt::Display for Panic {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
         let location = self.location.as_deref().unwrap_or("an unknown place");
-        // Indentation shows that further lines belong to the message.
+        // The workbench parses this text. Indentation shows that further lines belong to the message.
         write!(formatter, "panicked at {location}: {}", self.message.replace('\n', "\n  "))
     }
 }

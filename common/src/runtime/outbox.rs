@@ -36,6 +36,7 @@ impl Outbox {
 
     fn send_serialised(&self, dest: &str, message: Result<Message>) -> Result<()> {
         check_effect("send a message");
+        // The workbench parses this line.
         let log = |error: &Error| self.log(format!("a message to {dest} was not sent: {error}"));
         (self.0)(Output::Message(message.inspect_err(log)?));
         Ok(())
@@ -61,6 +62,7 @@ impl Outbox {
     pub fn reject(&self, request: &ReplyTo, error: &Error) {
         if request.msg_id.is_none() {
             let src = excerpt(&request.src);
+            // The workbench parses this line.
             self.log(format!("no usable msg_id, so {src} is not sent {error}"));
         }
         // An error always serialises.

@@ -88,6 +88,7 @@ impl NodeState {
 
 fn not_initialised(kind: &str) -> Error {
     let kind = excerpt(kind);
+    // The workbench parses this line.
     let text = format!("`{kind}` came before `init`: this node does not know who it is");
     Error::new(ErrorCode::TemporarilyUnavailable, text)
 }

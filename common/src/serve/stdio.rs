@@ -150,6 +150,7 @@ async fn handle_input(
 fn parse_line(line: &[u8], length: usize) -> Result<Message, String> {
     if length > LONGEST_LINE {
         let line = excerpt_of(line, length);
+        // The workbench parses this line.
         return Err(format!("this line is not a message (longer than 16 MiB): {line}"));
     }
     Message::parse(line).map_err(|error| error.text)

@@ -4,6 +4,7 @@ use std::io::{BufRead, Read};
 use std::iter;
 
 use common::excerpt;
+use runner::cluster::failure::panicked;
 use serde_json::Value as Json;
 use world::error::Error;
 use world::names::NodeNames;
@@ -78,7 +79,7 @@ fn search(lines: impl Iterator<Item = String>) -> Vec<String> {
     while let Some(line) = lines.next() {
         let message = search.read(&excerpt(&line)).or_else(|| exception_in_json(&line));
         let Some(mut message) = message else { continue };
-        if message.contains(" panicked at ") {
+        if panicked(&message).is_some() {
             while let Some(next) = lines.next_if(|next| is_continuation(next)) {
                 append_continuation(&mut message, &excerpt(next));
             }
@@ -148,7 +149,7 @@ fn describe_first(node: &str, found: &[String]) -> Option<String> {
         "more exception"
     };
     Some(match others.len() {
-        0 if first.contains(" panicked at ") => format!("{node}: {first}"),
+        0 if panicked(first).is_some() => format!("{node}: {first}"),
         0 => format!("{node}: {first} (in node-logs/{node}.log)"),
         more => format!("{node}: {first} ({}, in node-logs/{node}.log)", counted(more, noun)),
     })
@@ -180,8 +181,8 @@ impl FatalException {
     /// Identifies the bug by the exception's type and where it was raised. Omits the rest of the message, because that
     /// often quotes data that changes during shrinking.
     pub fn signature(&self) -> String {
-        let message = self.message.split_once(" panicked at ").map_or(&*self.message, |(_, at)| at);
-        let kind = message.split(": ").next().unwrap_or_default();
+        let exception = self.message.split(": ").next().unwrap_or_default();
+        let kind = panicked(&self.message).map_or(exception, |(_, location)| location);
         format!("{kind} {}", self.frame.as_deref().unwrap_or_default())
     }
 
@@ -271,7 +272,7 @@ impl PanicSearch {
             self.is_chained = true;
             return None;
         }
-        if text.contains(" panicked at ") || is_whole_report(whole) {
+        if panicked(text).is_some() || is_whole_report(whole) {
             return Some(text.to_owned());
         }
         if indent > 0 && is_frame(text) {
@@ -305,7 +306,7 @@ impl Awaited {
     /// What must follow `line`, if it starts a multi-line report.
     fn after(line: &LogLine) -> Option<Awaited> {
         let LogLine { text, indent, .. } = *line;
-        if text.contains(" panicked at ") && text.ends_with(':') {
+        if panicked(text).is_some() && text.ends_with(':') {
             Some(Awaited::Message(text.to_owned()))
         } else if text == DATA_RACE {
             Some(Awaited::Race(RaceReport::default()))

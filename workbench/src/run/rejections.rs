@@ -9,7 +9,9 @@
 //! because they are mistakes in the server's types, and a retry can't succeed.
 
 use common::{ErrorCode, excerpt};
-use runner::cluster::failure::{serde_error, unreadable_reply};
+use runner::cluster::failure::{
+    came_before_init, serde_error, unanswered_rejection, unreadable_input, unreadable_reply,
+};
 use serde::Deserialize;
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
@@ -32,9 +34,6 @@ const MAX_SHOWN: usize = 3;
 const CODES: [ErrorCode; 3] =
     [ErrorCode::NotSupported, ErrorCode::TemporarilyUnavailable, ErrorCode::MalformedRequest];
 
-/// Part of the line that `common` logs if a restarted node gets a message too early.
-const BEFORE_INIT: &str = "came before `init`";
-
 /// What a node did with a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Problem {
@@ -56,14 +55,12 @@ impl Rejection {
     pub(crate) fn logged(line: &str) -> Option<Rejection> {
         let (problem, message, error) = if let Some((src, why)) = unreadable_reply(line) {
             (Problem::Cannot("deserialise"), format!("a reply from {src}"), why)
-        } else if let Some(rest) = line.strip_prefix("no usable msg_id, so ") {
-            let (src, error) = rest.split_once(" is not sent ")?;
+        } else if let Some((src, error)) = unanswered_rejection(line) {
             (Problem::Rejected, format!("a message from {src}"), error)
         } else if let Some((verb, object, why)) = serde_error(line) {
             (Problem::Cannot(verb), object.to_owned(), why)
         } else {
-            let (why, _) = line.strip_prefix("this line is not a message (")?.split_once("): ")?;
-            (Problem::Rejected, "a line of its input".to_owned(), why)
+            (Problem::Rejected, "a line of its input".to_owned(), unreadable_input(line)?)
         };
         // Strip the error code from the start and the message's body from the end.
         let text = CODES.iter().find_map(|code| error.strip_prefix(&format!("{code}: ")));
@@ -202,7 +199,7 @@ impl Rejections {
         if self.only_serde && unreadable_reply(line).is_none() && serde_error(line).is_none() {
             return;
         }
-        let is_about_restart = line == TORN_LOAD || line.contains(BEFORE_INIT);
+        let is_about_restart = line == TORN_LOAD || came_before_init(line);
         if is_about_restart && self.restarted_later.iter().any(|later| later == node) {
             return;
         }

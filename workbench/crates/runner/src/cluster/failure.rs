@@ -2,6 +2,8 @@
 //!
 //! `Error::Node` has no field for the cause, and adding one would break the released API. Stored runs also keep only
 //! the error's text. So the cause is parsed from the text, and this module both writes and parses each phrase.
+//!
+//! It also parses the lines that `common` logs, because those are all that a real process reveals.
 
 use std::time::Duration;
 
@@ -77,6 +79,31 @@ pub fn unreadable_reply(line: &str) -> Option<(&str, &str)> {
     Some((src, rest.split_once("): {").map_or(rest, |(why, _)| why)))
 }
 
+/// Parses the line that `common` logs when it rejects a message that needs no reply. Returns the sender and the error.
+#[doc(hidden)]
+pub fn unanswered_rejection(line: &str) -> Option<(&str, &str)> {
+    line.strip_prefix("no usable msg_id, so ")?.split_once(" is not sent ")
+}
+
+/// Parses the line that `common` logs for input that is not a message. Returns the reason.
+#[doc(hidden)]
+pub fn unreadable_input(line: &str) -> Option<&str> {
+    Some(line.strip_prefix("this line is not a message (")?.split_once("): ")?.0)
+}
+
+/// Whether `common` has rejected a message because the node had no `init` yet.
+#[doc(hidden)]
+pub fn came_before_init(line: &str) -> bool {
+    line.contains("came before `init`")
+}
+
+/// Parses the line with which `common` or the standard library reports a panic. Returns the task and the location.
+#[doc(hidden)]
+pub fn panicked(line: &str) -> Option<(&str, &str)> {
+    let (task, rest) = line.split_once(" panicked at ")?;
+    Some((task, rest.split(": ").next()?.trim_end_matches(':')))
+}
+
 /// Parses the other lines that `common` logs when serde fails. Returns what the node could not do, as a verb and its
 /// object, and the reason.
 pub fn serde_error(line: &str) -> Option<(&'static str, &str, &str)> {
@@ -92,8 +119,8 @@ pub fn serde_error(line: &str) -> Option<(&'static str, &str, &str)> {
 
 /// The problem that a line of a Rust node's log reports, if any. A panic is identified by its location.
 pub fn logged_problem(line: &str) -> Option<LoggedProblem> {
-    if let Some((_, rest)) = line.split_once(" panicked at ") {
-        return rest.split(": ").next().map(|location| LoggedProblem::Panic(location.into()));
+    if let Some((_, location)) = panicked(line) {
+        return Some(LoggedProblem::Panic(location.into()));
     }
     let reply = unreadable_reply(line).map(|_| LoggedProblem::UnreadableReply);
     reply.or_else(|| serde_error(line).map(|_| LoggedProblem::SerdeError))

@@ -17,7 +17,7 @@ const ONE_LOGGER: &str = "Simulated nodes share one process, which can have only
 fn is_second_logger(line: &str) -> bool {
     let names =
         ["SetLoggerError", "SetGlobalDefaultError", "logger initialized", "global subscriber"];
-    line.contains(" panicked at ") && names.iter().any(|name| line.contains(name))
+    failure::panicked(line).is_some() && names.iter().any(|name| line.contains(name))
 }
 
 impl EventLoop<'_> {
