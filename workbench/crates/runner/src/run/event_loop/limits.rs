@@ -8,7 +8,7 @@ use super::EventLoop;
 use crate::cluster::Cluster;
 use crate::cluster::runaway::Runaway;
 use crate::debugger;
-use crate::run::pace::PaceCheck;
+use crate::run::limits::pace::PaceCheck;
 use crate::system::cpu_time;
 
 impl EventLoop<'_> {

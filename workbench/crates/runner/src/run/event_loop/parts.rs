@@ -10,10 +10,10 @@ use world::workload::lin_kv::{session_requiring_keys, session_without_cas};
 
 use super::reconfigurations::Operator;
 use crate::cluster::Cluster;
-use crate::run::message_limits::MessageLimits;
-use crate::run::pace::Pace;
+use crate::run::limits::message_limits::MessageLimits;
+use crate::run::limits::pace::Pace;
+use crate::run::limits::traffic_limits::TrafficLimits;
 use crate::run::settings::RunSettings;
-use crate::run::traffic_limits::TrafficLimits;
 
 /// An empty history, with room for the expected operations.
 pub(super) fn history(settings: &RunSettings, plan: &Plan) -> History {

@@ -9,8 +9,8 @@ use world::names::NodeNames;
 use world::network::Envelope;
 use world::record::description::{Describe, described};
 
-use super::reply::is_reply;
 use crate::cluster::max_messages_at_once;
+use crate::run::reply::is_reply;
 
 /// Counts messages, and reports when there are too many, either in the whole run or at one instant. The limit per
 /// instant matters in a simulation, where time advances only when all nodes are idle. An endless exchange of messages
