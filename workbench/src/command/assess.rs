@@ -9,7 +9,7 @@ use world::error::Error;
 use world::numbers::whole;
 
 use super::exit::usage_status;
-use super::status_line::StatusLine;
+use super::shared::status_line::StatusLine;
 use super::subprocess::runtime::until_ctrl_c;
 use super::subprocess::stage_program::StageProgram;
 use crate::assessment::{Assessed, Assessor, Assignment, ProgressListener, default_seeds};

@@ -16,7 +16,7 @@ use world::text::counted;
 
 use super::arguments::scenario_flags;
 use super::exit::{exit, print, usage_error};
-use super::status_line::StatusLine;
+use super::shared::status_line::StatusLine;
 use super::subprocess::runtime::block_on;
 use super::subprocess::stage_program::{StageProgram, is_another_program};
 use crate::options::{Options, with_seed, with_seed_variable};

@@ -8,8 +8,8 @@ use runner::cluster::tasks::Program;
 use world::error::Error;
 use world::text::wrap;
 
-use super::jobs::Jobs;
-use super::own_stdout::OwnStdout;
+use super::shared::jobs::Jobs;
+use super::shared::own_stdout::OwnStdout;
 use super::subprocess::updates::Update;
 use crate::options::Options;
 use crate::simulation::warnings::{clock_hint, warnings};

@@ -6,9 +6,9 @@ use workbench_make::Goal;
 use world::error::Error;
 use world::numbers::whole;
 
-use super::node_program::{DrawByDefault, NodeProgram, check_for_processes};
 use super::outcomes::print_outcomes;
-use super::stale_program;
+use super::shared::node_program::{DrawByDefault, NodeProgram, check_for_processes};
+use super::shared::stale_program;
 use super::sweep::{SweepLimits, sweep};
 use crate::options::Options;
 use crate::process_pool::ProcessPool;

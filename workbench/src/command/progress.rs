@@ -15,7 +15,7 @@ use world::numbers::whole;
 use world::text::{counted, joined, truncate, wrap};
 
 use super::assess::StageStatus;
-use super::status_line::StatusLine;
+use super::shared::status_line::StatusLine;
 use super::subprocess::runtime::until_ctrl_c;
 use super::subprocess::stage_program::{EXAMPLES, StageProgram, stage_crate};
 use crate::assessment::{Assessed, Assessor, Assignment, Failure, default_seeds};

@@ -12,10 +12,10 @@ use world::error::Error;
 use world::numbers::whole;
 
 use super::exit::print;
-use super::node_program::{NodeProgram, check_for_processes};
+use super::shared::node_program::{NodeProgram, check_for_processes};
+use super::shared::stale_program;
 use super::single_run::PreparedRun;
 use super::single_run::series::RunSeries;
-use super::stale_program;
 use super::subprocess::runtime::block_on;
 use crate::options::Options;
 use crate::store::Store;

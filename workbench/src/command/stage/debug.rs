@@ -24,7 +24,7 @@ use world::record::activity::ActivityKind;
 use world::text::{escape_control, listed, wrap};
 use world::time::Time;
 
-use crate::command::status_line::StatusLine;
+use crate::command::shared::status_line::StatusLine;
 use crate::options::Options;
 use crate::output::run_info::RunOutcome;
 use crate::run::{FinishedRun, KeptJournal};

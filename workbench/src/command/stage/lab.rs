@@ -10,7 +10,7 @@ use runner::cluster::tasks::Program;
 use runner::console::print_stderr;
 use world::error::{Error, NO_VERDICT};
 
-use crate::command::own_stdout::OwnStdout;
+use crate::command::shared::own_stdout::OwnStdout;
 use crate::lab::Question;
 
 /// The time limit for an answer. It is long enough for the simulation to detect a blocked node and report it.

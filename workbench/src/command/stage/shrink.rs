@@ -8,13 +8,13 @@ use world::checker::Verdict;
 use world::error::Error;
 use world::text::wrap;
 
-use crate::command::background::{Interrupt, POLL};
-use crate::command::jobs::Jobs;
-use crate::command::own_stdout::OwnStdout;
-use crate::command::shrinking::{Shrinking, SmallestSimulation, store_scenario};
+use crate::command::shared::background::{Interrupt, POLL};
+use crate::command::shared::jobs::Jobs;
+use crate::command::shared::own_stdout::OwnStdout;
+use crate::command::shared::shrinking::{Shrinking, SmallestSimulation, store_scenario};
+use crate::command::shared::status_line::StatusLine;
 use crate::command::single_run::series::NoTestCount;
 use crate::command::single_run::{RunExit, print_race_note};
-use crate::command::status_line::StatusLine;
 use crate::command::subprocess::updates::{self, ShrinkResult, Update};
 use crate::command::sweep::check_determinism;
 use crate::options::Options;

@@ -10,8 +10,8 @@ use tokio::time::Instant;
 use world::error::Error;
 
 use super::example::SweepExample;
-use crate::command::background::{Interrupt, POLL};
-use crate::command::status_line::StatusLine;
+use crate::command::shared::background::{Interrupt, POLL};
+use crate::command::shared::status_line::StatusLine;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::tally::Tally;
 use crate::process_pool::ProcessPool;

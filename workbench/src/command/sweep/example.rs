@@ -12,16 +12,16 @@ use world::checker::{Finding, Verdict};
 use world::error::Error;
 use world::record::journal::Journal;
 
-use crate::command::background::Interrupt;
-use crate::command::jobs::Jobs;
-use crate::command::shrinking::{
+use crate::command::shared::background::Interrupt;
+use crate::command::shared::jobs::Jobs;
+use crate::command::shared::shrinking::{
     BRIEF_SEARCH, SHRINK_FURTHER, Shrinking, SmallestSimulation, shrink_scenario_command,
     store_scenario,
 };
+use crate::command::shared::status_line::StatusLine;
 use crate::command::single_run::conclude::conclude_with;
 use crate::command::single_run::print_race_note;
 use crate::command::single_run::scenario_file::write_scenario;
-use crate::command::status_line::StatusLine;
 use crate::options::Options;
 use crate::options::plan_source::PlanSource;
 use crate::output::panics::FatalException;

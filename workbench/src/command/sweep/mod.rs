@@ -18,12 +18,12 @@ use world::text::{counted, wrap};
 
 use self::collector::Collector;
 use self::example::SweepExample;
-use super::background::Interrupt;
-use super::jobs::Jobs;
-use super::own_stdout::OwnStdout;
+use super::shared::background::Interrupt;
+use super::shared::jobs::Jobs;
+use super::shared::own_stdout::OwnStdout;
+use super::shared::status_line::StatusLine;
 use super::single_run::conclude::draw_page;
 use super::single_run::series::NoTestCount;
-use super::status_line::StatusLine;
 use crate::options::Options;
 use crate::output::rows::Rows;
 use crate::output::sweep_info::SweepInfo;

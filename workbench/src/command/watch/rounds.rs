@@ -28,9 +28,9 @@ use super::screen::Screen;
 use super::subject::WatchSubject;
 use crate::assessment;
 use crate::command::exit::print;
-use crate::command::jobs::Jobs;
 use crate::command::process_sweep;
-use crate::command::status_line::StatusLine;
+use crate::command::shared::jobs::Jobs;
+use crate::command::shared::status_line::StatusLine;
 use crate::http::LocalServer;
 use crate::options::Options;
 

@@ -11,7 +11,9 @@ use world::text::{joined, quoted};
 use super::changes::FileChanges;
 use super::program::WatchedProgram;
 use crate::assessment::Tester;
-use crate::command::shrinking::{make_scenario_command, shrink_scenario_command, test_command};
+use crate::command::shared::shrinking::{
+    make_scenario_command, shrink_scenario_command, test_command,
+};
 use crate::command::subprocess::stage_program::{StageProgram, stage_crate};
 use crate::options::Options;
 

@@ -8,7 +8,7 @@ use world::error::Error;
 use super::runs::SeedRerun;
 use super::{Build, Round};
 use crate::assessment::{Diagnosis, FirstFailure, Swept};
-use crate::command::shrinking::SHRINK_FURTHER;
+use crate::command::shared::shrinking::SHRINK_FURTHER;
 use crate::command::watch::failed_round::{FailedRound, FailurePart, ShownRun};
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took};
 use crate::command::watch::subject::WatchSubject;

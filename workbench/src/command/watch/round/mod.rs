@@ -21,8 +21,8 @@ use super::interruption::Interruption;
 use super::round_outcome::{Observer, RoundOutcome};
 use super::subject::WatchSubject;
 use crate::assessment::{Assessor, Failure, ProgressListener, RuleTests, SweepEnd, Swept, Tester};
-use crate::command::jobs::Jobs;
-use crate::command::stale_program;
+use crate::command::shared::jobs::Jobs;
+use crate::command::shared::stale_program;
 use crate::command::subprocess::stage_program::{from_seed, read_outcomes};
 use crate::output::seed_outcome::SeedOutcome;
 

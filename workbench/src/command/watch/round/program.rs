@@ -7,7 +7,7 @@ use world::text::counted;
 use super::Round;
 use super::explain::Explained;
 use crate::assessment::{Assessment, Failure, Swept};
-use crate::command::stale_program;
+use crate::command::shared::stale_program;
 use crate::command::watch::failed_round::{FailedRound, FailurePart, ShownRun};
 use crate::command::watch::program::WatchedProgram;
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome};

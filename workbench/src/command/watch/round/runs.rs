@@ -11,7 +11,7 @@ use world::text::wrap;
 
 use super::Round;
 use crate::assessment::Diagnosis;
-use crate::command::status_line::status_message;
+use crate::command::shared::status_line::status_message;
 use crate::command::subprocess::child::{self, Finished};
 use crate::command::subprocess::stage_program::from_seed;
 use crate::command::subprocess::updates::{self, ShrinkResult, Update};

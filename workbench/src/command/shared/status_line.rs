@@ -15,7 +15,7 @@ const MIN_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Shows the latest message until this value is dropped. A separate thread keeps the line updated during slow work.
-pub(super) struct StatusLine {
+pub struct StatusLine {
     bar: ProgressBar,
     /// The thread that prints the line. Dropping the sender ends the thread.
     ticker: Option<(Sender<()>, JoinHandle<()>)>,
@@ -96,7 +96,7 @@ fn plain_line(elapsed: Duration, message: &str) -> String {
 }
 
 /// Extracts the message from a plain status line in another command's stderr. Returns `None` for any other line.
-pub(super) fn status_message(line: &str) -> Option<&str> {
+pub fn status_message(line: &str) -> Option<&str> {
     let (seconds, message) = line.split_once(" s  ")?;
     seconds.trim_start().parse::<u64>().ok().map(|_| message)
 }

@@ -12,7 +12,7 @@ use world::text::quoted;
 
 // Don't make this a doc comment: clap would print it as the command's help.
 #[derive(Debug, Clone, Copy, Default, Args)]
-pub(super) struct Jobs {
+pub struct Jobs {
     /// The maximum number of concurrent runs [default: as many as the machine can handle]
     #[arg(long, value_name = "NUMBER", value_parser = whole(1..=10_000_u64))]
     jobs: Option<u64>,
@@ -46,7 +46,7 @@ impl Jobs {
 
 #[cfg(test)]
 mod tests {
-    use super::Jobs;
+    use crate::command::Jobs;
 
     #[test]
     fn the_flag_precedes_the_nodes_arguments_in_a_make_command() {

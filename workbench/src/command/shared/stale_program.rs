@@ -19,7 +19,7 @@ use runner::console::print_stderr;
 use world::text::{quoted, wrap};
 
 /// A sentence that names a source which has changed since `program` was built, if there is one.
-pub(super) fn describe(program: &Path) -> Option<String> {
+pub fn describe(program: &Path) -> Option<String> {
     let built = modified(program)?;
     let rule = fs::read_to_string(program.canonicalize().ok()?.with_extension("d")).ok()?;
     let source = sources(&rule).into_iter().find(|source| modified(source) > Some(built))?;
@@ -30,7 +30,7 @@ pub(super) fn describe(program: &Path) -> Option<String> {
 }
 
 /// Prints a warning if `program` is stale.
-pub(super) fn warn(program: &Path) {
+pub fn warn(program: &Path) {
     if let Some(warning) = describe(program) {
         print_stderr(wrap("warning: ", "  ", &warning).trim_end());
     }

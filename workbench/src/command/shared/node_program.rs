@@ -11,7 +11,7 @@ use crate::options::{Drawing, Options};
 
 // `--bin`, and the program's arguments. Don't make this a doc comment: clap would print it as the command's help.
 #[derive(Debug, Clone, Args)]
-pub(super) struct NodeProgram {
+pub struct NodeProgram {
     /// The program to run as each node. It starts in a new working directory, so use absolute paths in its arguments.
     /// The nodes share that directory, except in runs that kill or pause nodes
     #[arg(long, value_name = "PROGRAM")]
@@ -29,7 +29,7 @@ impl NodeProgram {
 }
 
 /// Like [`Options::check`], and also fails if the flags ask for something that only a simulation can do.
-pub(super) fn check_for_processes(options: &Options) -> Result<(), Error> {
+pub fn check_for_processes(options: &Options) -> Result<(), Error> {
     if options.has_clock_faults() {
         return Err(Error::Asked(
             "clock faults need a simulation, because real processes read this machine's clock: use `make simulate` \
@@ -42,7 +42,7 @@ pub(super) fn check_for_processes(options: &Options) -> Result<(), Error> {
 
 // `--no-draw`, for the commands that search many seeds.
 #[derive(Debug, Clone, Args)]
-pub(super) struct DrawByDefault {
+pub struct DrawByDefault {
     /// Use the same settings for every seed. The default is --draw, which randomises the settings and makes most runs
     /// short
     #[arg(long, conflicts_with = "draw")]

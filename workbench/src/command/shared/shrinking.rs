@@ -17,7 +17,7 @@ use world::text::{counted, quoted};
 
 use super::background::{Background, Interrupt, POLL};
 use super::status_line::StatusLine;
-use super::subprocess::stage_program::stage_crate;
+use crate::command::subprocess::stage_program::stage_crate;
 use crate::options::Options;
 use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::shrink::parallel::{Confirmed, Progress, shrink_processes};
@@ -25,13 +25,13 @@ use crate::shrink::{Effort, Shrunk, shrink_with};
 use crate::store::Store;
 
 /// How long `sweep` and `watch` shrink a run of real processes. The `shrink` command has no such limit.
-pub(super) const BRIEF_SEARCH: Duration = Duration::from_secs(60);
+pub const BRIEF_SEARCH: Duration = Duration::from_secs(60);
 
 /// This label precedes the command that continues a search that was cut short.
-pub(super) const SHRINK_FURTHER: &str = "To shrink it further: ";
+pub const SHRINK_FURTHER: &str = "To shrink it further: ";
 
 /// An ongoing search for the smallest failing run. The search runs on another thread, and its result is a `T`.
-pub(super) struct Shrinking<T> {
+pub struct Shrinking<T> {
     search: Background<T>,
     shared: Arc<Shared<T>>,
     /// Whether the nodes are real processes. If so, the command must wait for the search to end, even after Ctrl-C.
@@ -49,7 +49,7 @@ struct Shared<T> {
     so_far: Mutex<Option<T>>,
 }
 
-pub(super) struct SmallestSimulation {
+pub struct SmallestSimulation {
     pub shrunk: Shrunk,
     /// Whether the run takes at most about a second to simulate and render. If so, it is shown even after Ctrl-C.
     pub is_quick: bool,
@@ -198,7 +198,7 @@ impl<T> Shared<T> {
 
 /// Writes the smallest run's scenario, and returns the command that runs it. If the scenario would be too large to load
 /// again, writes nothing and returns `None`.
-pub(super) fn store_scenario(
+pub fn store_scenario(
     shrunk: &Shrunk,
     store: &Store,
     options: &Options,
@@ -214,11 +214,7 @@ pub(super) fn store_scenario(
 
 /// Returns the command line that runs the scenario at `path`. It uses real processes if `node` is given, and otherwise
 /// a simulation. The run's other flags are omitted, because the scenario contains them.
-pub(super) fn scenario_command(
-    path: &Path,
-    options: &Options,
-    node: Option<&NodeCommand>,
-) -> String {
+pub fn scenario_command(path: &Path, options: &Options, node: Option<&NodeCommand>) -> String {
     let path = path.to_string_lossy();
     match make_scenario_command(&path, options, node) {
         Some(make) => make.to_string(),
@@ -227,11 +223,7 @@ pub(super) fn scenario_command(
 }
 
 /// The command line that shrinks the scenario at `path` with real processes.
-pub(super) fn shrink_scenario_command(
-    path: &Path,
-    options: &Options,
-    node: &NodeCommand,
-) -> String {
+pub fn shrink_scenario_command(path: &Path, options: &Options, node: &NodeCommand) -> String {
     let path = path.to_string_lossy();
     if let Some(make) = make_scenario_command(&path, options, Some(node)) {
         return make.with_goal(Goal::Shrink).to_string();
@@ -244,7 +236,7 @@ fn this_program() -> String {
 }
 
 /// Like [`scenario_command`], but returns a make command. Returns `None` if there is no equivalent make command.
-pub(super) fn make_scenario_command(
+pub fn make_scenario_command(
     path: &str,
     options: &Options,
     node: Option<&NodeCommand>,
@@ -267,7 +259,7 @@ pub(super) fn make_scenario_command(
 }
 
 /// The command line `PROGRAM test FLAGS`. If `node` is given, adds `--bin` and the node's arguments.
-pub(super) fn test_command(program: &str, flags: &[&str], node: Option<&NodeCommand>) -> String {
+pub fn test_command(program: &str, flags: &[&str], node: Option<&NodeCommand>) -> String {
     command_line(program, "test", flags, node)
 }
 

@@ -14,9 +14,9 @@ use runner::run::ctrl_c::CtrlC;
 use world::error::Error;
 
 /// How often a waiting command checks for Ctrl-C.
-pub(super) const POLL: Duration = Duration::from_millis(50);
+pub const POLL: Duration = Duration::from_millis(50);
 
-pub(super) struct Background<T> {
+pub struct Background<T> {
     /// Disconnects when the work ends. `poll` waits on this channel because `JoinHandle::join` has no timeout.
     running: Receiver<()>,
     thread: Option<JoinHandle<()>>,
@@ -51,7 +51,7 @@ impl<T: Send + 'static> Background<T> {
 }
 
 /// Remembers that Ctrl-C was pressed, so that a single press also cancels the later phases of a command.
-pub(super) struct Interrupt {
+pub struct Interrupt {
     ctrl_c: CtrlC,
     presses: usize,
 }

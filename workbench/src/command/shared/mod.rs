@@ -1,0 +1,9 @@
+//! The parts that several commands share.
+
+pub mod background;
+pub mod jobs;
+pub mod node_program;
+pub mod own_stdout;
+pub mod shrinking;
+pub mod stale_program;
+pub mod status_line;
