@@ -31,9 +31,10 @@ use world::workload::Results;
 use world::workload::set::{Outcome, ValuesResults};
 
 pub(crate) use self::nodes::Nodes;
-pub use crate::compat::{CutOutcome, SeedOutcome};
+pub use crate::compat::CutOutcome;
 use crate::options::Options;
 use crate::output::run_info::RunInfo;
+pub use crate::output::seed_outcome::SeedOutcome;
 use crate::output::seed_outcome::{
     CLOSED_CLIENT, DIRECTED_RACE, FEW_OPERATIONS, OVERLOAD, PANICS, PartitionOutcome, SERDE_ERRORS,
     UNMEASURED_KEY_SHARE, UNREADABLE_REPLIES, UNTRIED_RESTARTS, VACUOUS_SCENARIO,

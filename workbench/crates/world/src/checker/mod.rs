@@ -1,4 +1,4 @@
-//! The checks that all workloads share, and their verdicts. A check sees only the record of a run.
+//! Verdicts and findings, Maelstrom's checks of every run, and the search for a linearization. A check sees only the record of a run.
 
 pub mod availability;
 pub mod exceptions;

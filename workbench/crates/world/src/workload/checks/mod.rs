@@ -1,4 +1,4 @@
-//! The checks that all workloads share, and the wrapper that adds them to a workload's results.
+//! Our own checks that apply to several workloads, and the wrapper that adds them to a workload's results.
 //!
 //! Adding a field to the public struct `Results` would be a breaking change. So a new check implements [`Check`]
 //! instead, and [`CombinedResults`] merges it into the verdict, the summary and the explanation.
