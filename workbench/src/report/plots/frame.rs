@@ -326,9 +326,13 @@ const COLOURS: [(RGBColor, &str, RGBColor); 8] = [
 ];
 
 /// A style sheet that overrides the SVG's colours. It follows the system's theme or, in an mdBook, the book's theme.
+///
+/// A plot in a file of its own also gets a background, because WebKit draws an image in light colours even on a dark page.
 fn style() -> String {
     let hex = |RGBColor(red, green, blue): RGBColor| format!("#{red:02X}{green:02X}{blue:02X}");
-    let (mut rules, mut light, mut dark) = (String::new(), String::new(), String::new());
+    let mut rules = String::from("svg.plot:root{background:var(--paper)}\n");
+    let mut light = String::from("--paper:#FFFFFF;");
+    let mut dark = String::from("--paper:#16181D;");
     for (light_colour, name, dark_colour) in COLOURS {
         let day = hex(light_colour);
         for property in ["fill", "stroke"] {
