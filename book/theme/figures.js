@@ -93,10 +93,10 @@
         return element('script', { type: 'application/json' }, comment.data);
     }
 
-    /** The picture above a lab and the quotation below it are for those who cannot see it. */
+    /** The picture above a lab and the quotation below it are for those who cannot see it. The picture is also printed. */
     function lab(mark) {
         if (mark.previousElementSibling?.matches('.picture')) {
-            mark.previousElementSibling.remove();
+            mark.previousElementSibling.classList.add('paper-only');
         }
         take(mark);
         return element('figure', {}, element('packed-lab', {}, dataOf(mark)));

@@ -1,5 +1,6 @@
 //! Draws an animation of how the broadcast value 0 spreads in two runs, side by side. GitHub runs no scripts,
 //! so the animation is an SVG with CSS. With `prefers-reduced-motion`, it shows only the final state.
+//! It does the same if its address ends with `#still`, which the book uses on paper: an image can't tell that it is printed.
 
 use std::f64::consts::TAU;
 
@@ -21,6 +22,7 @@ line { stroke: currentColor; stroke-opacity: 0.3 }
 .node { fill: var(--paper); stroke: currentColor }
 .value { fill: #2b8fd0; fill-opacity: 0.7 } .dropped { fill: #d55e00 }
 .moves { animation: 12s linear infinite }
+:target .moves { animation: none !important }
 @media (prefers-reduced-motion) { .moves { animation: none !important } }";
 
 /// Draws the two runs, each below its title. `label` describes them for screen readers.
@@ -39,7 +41,7 @@ pub fn svg(label: &str, runs: [(&str, &MessageWindow); 2]) -> String {
     }
     let (width, keyframes, shapes) = (2 * WIDTH, film.keyframes.join("\n"), film.shapes.join("\n"));
     format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {HEIGHT}\" width=\"{width}\" \
+        "<svg id=\"still\" xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {HEIGHT}\" width=\"{width}\" \
          role=\"img\" aria-label=\"{label}\">\n<style>\n{COLOURS}\n{STYLE}\n{keyframes}\n</style>\n{shapes}\n</svg>\n"
     )
 }
