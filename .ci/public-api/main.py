@@ -2,11 +2,9 @@
 
 import os
 import sys
-from datetime import datetime, timezone
 from pathlib import Path
 
 import record
-from changelog import dated
 from compare import breaks, new_closed_types
 from internals import exposed_internals
 from rustdoc import ToolError, document
@@ -15,7 +13,6 @@ OUTER_CRATES = ["common", "workbench"]
 PACKAGES = [*OUTER_CRATES, "workbench-make", "workbench-runner", "workbench-world"]
 RECORD = Path(__file__).resolve().parent / "released"
 WORKSPACE = RECORD.parents[2]
-CHANGELOG = WORKSPACE / "workbench/CHANGELOG.md"
 
 
 def run(should_record: bool) -> int:
@@ -49,8 +46,6 @@ def run(should_record: bool) -> int:
     if should_record:
         released = record.describe(crates, released)
         record.write(released, RECORD)
-        today = datetime.now(timezone.utc).date()
-        CHANGELOG.write_text(dated(CHANGELOG.read_text("utf-8"), today), "utf-8")
     paths = sum(len(entry.paths) for entry in released)
     outcome = "Recorded" if should_record else "No breaking change in"
     print(f"{outcome} {len(released)} items under {paths} paths.")
