@@ -19,7 +19,7 @@ pub use crate::command::exit::{HELP_WIDTH, usage_error as refuse};
 pub use crate::command::shrink as process_shrink;
 pub use crate::command::single_run::conclude;
 pub use crate::command::subprocess::browser;
-pub use crate::output::seed_outcome::{PartitionOutcome as CutOutcome, SeedOutcome};
+pub use crate::output::seed_outcome::PartitionOutcome as CutOutcome;
 pub use crate::output::tally;
 pub use crate::report::diagram::MAX_MESSAGES as MOST;
 use crate::report::message_window::{MessageWindow, Window};
