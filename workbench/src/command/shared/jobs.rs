@@ -46,7 +46,7 @@ impl Jobs {
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Jobs;
+    use super::Jobs;
 
     #[test]
     fn the_flag_precedes_the_nodes_arguments_in_a_make_command() {
