@@ -234,7 +234,7 @@ impl SeedOutcome {
     }
 
     /// Whether the run failed for a reason other than missed targets or failed operations.
-    fn has_violation(&self) -> bool {
+    pub(crate) fn has_violation(&self) -> bool {
         let others = [Finding::MISSED_TARGETS, Finding::NEVER_OK, Finding::FAILURES];
         self.failure
             .as_ref()

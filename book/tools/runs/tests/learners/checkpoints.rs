@@ -10,7 +10,9 @@ use runner::cluster::tasks::Program;
 use workbench::Stage;
 use workbench::checkpoint::{Checkpoint, SEEDS};
 use workbench::options::Options;
-use workbench::shrink::shrink;
+use workbench::shrink::{FailureKind, shrink};
+use workbench::simulation::judge_run;
+use world::checker::Finding;
 use world::plan::scenario::ScenarioFile;
 
 use super::design::twisted;
@@ -139,9 +141,10 @@ fn a_server_with_the_rules_so_far_reaches_its_checkpoint_but_not_the_next() {
     assert!(surprises.is_empty(), "{surprises:#?}");
 }
 
-/// `make watch` shrinks a missed checkpoint, and readers test their fix with the result.
+/// `make watch` shrinks a missed checkpoint, and readers test their fix with the result. It doesn't shrink a run in which
+/// requests have merely failed.
 #[test]
-fn a_shrunk_checkpoint_fails_with_its_server_and_passes_with_our_stage() {
+fn a_shrunk_checkpoint_fails_with_its_server_and_passes_with_correct_ones() {
     book_runs::workloads::define_all();
     let mut surprises = vec![];
     for (challenge, _) in STAGES {
@@ -152,18 +155,24 @@ fn a_shrunk_checkpoint_fails_with_its_server_and_passes_with_our_stage() {
             let options = Options::of_scenario(scenario).unwrap();
             let fails = |seed: &u64| sweep(&server, &options, *seed..=*seed).is_err();
             let seed = (1..=SEEDS).find(fails).unwrap();
-            let Ok(shrunk) = shrink(&server, &options, seed, |_, _| true) else {
-                surprises.push(format!("{challenge}, {}: it is not shrunk", checkpoint.name));
+            let merely_failed = [Finding::NEVER_OK, Finding::FAILURES].map(FailureKind::Found);
+            let run = judge_run(server.clone(), &options, seed).ok();
+            let failure = run.and_then(|run| FailureKind::of(&run.results));
+            if failure.is_some_and(|failure| merely_failed.contains(&failure)) {
                 continue;
-            };
+            }
+            let shrunk = shrink(&server, &options, seed, |_, _| true).unwrap();
             let smallest = shrunk.options(&options, seed).unwrap();
 
             let seeds = shrunk.case.seed..=shrunk.case.seed;
             if sweep(&server, &smallest, seeds.clone()).is_ok() {
                 surprises.push(format!("{challenge}, {}: its server passes", checkpoint.name));
             }
-            if let Err(why) = sweep(&named(challenge), &smallest, seeds) {
-                surprises.push(format!("{challenge}, {}: our stage: {why}", checkpoint.name));
+            let others = other_designs(challenge).into_iter().map(|one| (one.does, one.program));
+            for (does, program) in others.chain([("our stage", named(challenge))]) {
+                if let Err(why) = sweep(&program, &smallest, seeds.clone()) {
+                    surprises.push(format!("{challenge}, {}: {does}: {why}", checkpoint.name));
+                }
             }
         }
     }

@@ -75,7 +75,7 @@ impl<O: Observer> Round<'_, O> {
         if outcome.is_shrinkable() || outcome.error.is_none() {
             self.announce(failing, build);
         }
-        if outcome.is_shrinkable() {
+        if failing.is_shrinkable() {
             let shrunk = self.shrink(&flags, outcome.seed).await?;
             if shrunk.search.is_some() {
                 return self.smallest_run(failed, failing, shrunk);
