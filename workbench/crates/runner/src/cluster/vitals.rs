@@ -246,11 +246,21 @@ impl Vitals {
 
     pub fn start_set_up(&self) {
         *self.phase.lock() = Timing::SetUp;
-        self.is_in_set_up.store(true, Ordering::Relaxed);
+        self.allow_reservations();
     }
 
     pub fn start_main_phase(&self) {
         *self.phase.lock() = Timing::Started(self.clock.get());
+        self.keep_reservations();
+    }
+
+    /// Lets the nodes reserve capacity beyond the limit on memory.
+    pub fn allow_reservations(&self) {
+        self.is_in_set_up.store(true, Ordering::Relaxed);
+    }
+
+    /// Applies the limit on memory again, but only to what the nodes allocate from now on.
+    pub fn keep_reservations(&self) {
         self.is_in_set_up.store(false, Ordering::Relaxed);
         self.memory_of_set_up.set(memory::held());
     }

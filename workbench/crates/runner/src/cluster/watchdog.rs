@@ -111,6 +111,14 @@ impl Watchdog {
         done
     }
 
+    /// Calls `init`, in which nodes may reserve memory as they may during a run's set-up.
+    #[doc(hidden)]
+    pub fn setting_up(&self, init: impl FnOnce()) {
+        self.vitals.allow_reservations();
+        init();
+        self.vitals.keep_reservations();
+    }
+
     /// The node that is running now. `None` while the workbench itself or a task from `tokio::spawn` is running.
     pub fn current_node(&self) -> Option<usize> {
         self.current_node
