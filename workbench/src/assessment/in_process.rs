@@ -63,16 +63,24 @@ fn flags_of(challenge: &str) -> Result<String, Error> {
 fn assess(stage: &Stage, program: Program) -> Result<Result<String, String>, Error> {
     let requirements = &assignment(stage)?.requirements()?;
     let tester = &InProcess { name: &stage.name, program };
-    if let Some(warning) = tester.warning_of_statics(&requirements.flags)? {
-        // The harness would hide the `eprintln!` of a test that passes.
-        print_stderr(&warning);
-    }
+    let warning = tester.warning_of_statics(&requirements.flags)?;
     let seeds = default_seeds(&requirements.flags);
     let assessor = Assessor { requirements, seeds, tester, progress: &Silent };
 
     let assessment = now(assessor.assess())?;
     let report = now(assessor.report(&assessment))?;
-    Ok(if assessment.result.is_ok() { Ok(report) } else { Err(report) })
+    Ok(match (assessment.result, warning) {
+        (Ok(_), None) => Ok(report),
+        (Err(_), None) => Err(report),
+        (Ok(_), Some(warning)) => {
+            // The harness would hide the `eprintln!` of a test that passes.
+            print_stderr(&warning);
+            Ok(report)
+        }
+        (Err(_), Some(warning)) => Err(format!(
+            "{warning}\n\nThe shared state may be the only cause of this failure:\n{report}"
+        )),
+    })
 }
 
 /// Divides a stage's flags into one of the tutorial's challenges, if they start with one, and the rest.
