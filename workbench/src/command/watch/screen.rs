@@ -3,6 +3,7 @@
 
 use std::{env, io};
 
+use anstream::adapter::strip_str;
 use anstyle::{AnsiColor, Style};
 use chrono::Local;
 use runner::console::{Terminal, print, print_to};
@@ -15,8 +16,6 @@ use super::round_outcome::{RoundKind, RoundOutcome};
 
 /// The width of prose in a pipe.
 const DEFAULT_COLUMNS: usize = 80;
-
-const FOOTER_ROWS: usize = 4;
 
 /// The standard output of `watch`.
 pub struct Screen {
@@ -115,19 +114,24 @@ impl ScreenLayout<'_> {
             (None, Some(took)) => format!("{} {took}", failed.headline),
             (None, None) => failed.headline.clone(),
         };
-        let mut text = self.headline(Some(RoundKind::Invalid), &headline);
-        if let Some(run) = &failed.run {
-            let more = if self.scrolls(failed) { " Scroll up for more." } else { "" };
-            let mut origin = run.describe() + more;
-            if self.columns.is_some_and(|columns| origin.chars().count() > columns) {
-                origin = format!("{}.{more}", run.title());
-            }
-            text += &self.prose(&origin);
-        }
+        let verdict = self.headline(Some(RoundKind::Invalid), &headline);
+        let links = self.command_and_links(failed, hints);
+        let Some(run) = &failed.run else { return verdict + &links };
+
+        let others = [FailurePart::Evidence, FailurePart::Clues];
+        let others = others.map(|part| self.failure(failed, part, None)).concat() + &verdict;
+        let scrolls = self.rows.is_some_and(|rows| self.height(&(others + &links)) + 1 >= rows);
+        let (more, up) = if scrolls { (" Scroll up for more.", " Scroll up.") } else { ("", "") };
+        let origins = [run.describe() + more, format!("{}.{more}", run.title())];
+        let origin = origins.into_iter().find(|origin| self.height(origin) == 1);
+        verdict + &self.prose(&origin.unwrap_or(format!("{}.{up}", run.title()))) + &links
+    }
+
+    fn command_and_links(&self, failed: &FailedRound, hints: Option<&str>) -> String {
+        let mut text = String::new();
         if let Some(command) = &failed.command {
             text += &format!("To run it: {command}\n");
         }
-
         let page = format!("Page: http://{}", self.address);
         if let Some(hints) = hints {
             let hints = format!("Hints: {hints}");
@@ -137,11 +141,11 @@ impl ScreenLayout<'_> {
         text + &page + "\n"
     }
 
-    /// Whether the failure's first line will have scrolled away at the end of the round.
-    fn scrolls(&self, failed: &FailedRound) -> bool {
-        let parts = [FailurePart::Evidence, FailurePart::Clues];
-        let text = parts.map(|part| self.failure(failed, part, None)).concat();
-        self.rows.is_some_and(|rows| text.lines().count() + FOOTER_ROWS >= rows)
+    /// How many rows a text takes once the terminal has wrapped it.
+    fn height(&self, text: &str) -> usize {
+        let columns = self.columns.unwrap_or(usize::MAX);
+        let rows = |line| strip_str(line).to_string().chars().count().div_ceil(columns).max(1);
+        text.lines().map(rows).sum()
     }
 
     /// The column at which a headline starts.
@@ -182,8 +186,10 @@ fn shortened(sentence: &str, width: usize) -> String {
         return sentence.to_owned();
     }
     let words = sentence.rmatch_indices(' ').map(|(end, _)| sentence.split_at(end));
-    let clauses =
-        words.clone().filter(|(start, rest)| start.ends_with([',', ';']) || rest.starts_with(" ("));
+    // A clause that ends early would waste most of the row.
+    let clauses = words.clone().filter(|(start, rest)| {
+        start.len() > width / 2 && (start.ends_with([',', ';', ':']) || rest.starts_with(" ("))
+    });
     let mut starts = clauses.chain(words).map(|(start, _)| format!("{start} …"));
     starts.find(|start| fits(start)).unwrap_or_else(|| sentence.to_owned())
 }
@@ -212,8 +218,6 @@ fn headline_rows(headline: &str, width: usize) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use anstream::adapter::strip_str;
-
     use super::*;
     use crate::assessment::Diagnosis;
     use crate::command::subprocess::updates::ShrinkResult;
