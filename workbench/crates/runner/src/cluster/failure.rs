@@ -101,7 +101,8 @@ pub fn came_before_init(line: &str) -> bool {
 #[doc(hidden)]
 pub fn panicked(line: &str) -> Option<(&str, &str)> {
     let (task, rest) = line.split_once(" panicked at ")?;
-    Some((task, rest.split(": ").next()?.trim_end_matches(':')))
+    let location = rest.split(": ").next()?.trim_end_matches(':');
+    location.contains(':').then_some((task, location))
 }
 
 /// Parses the other lines that `common` logs when serde fails. Returns what the node could not do, as a verb and its
