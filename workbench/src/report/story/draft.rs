@@ -16,7 +16,7 @@ use world::record::partitions::PartitionRecord;
 use world::text::{counted, cut};
 use world::time::Time;
 use world::workload::explanation::FocusMessages;
-use world::workload::{Explanation, Results, WorkloadKind};
+use world::workload::{Explanation, Results};
 
 use super::abridge::{Part, abridge, restore};
 use super::activity::{self, uses_disk};
@@ -226,10 +226,9 @@ impl<'a> Source<'a> {
         drafts.find(fits).unwrap_or_else(|| self.draft(similar, None))
     }
 
-    /// Whether nodes execute transactions on data that they keep in a key-value service.
+    /// Whether the violation is about transactions on data that the nodes keep in a key-value service.
     fn has_transactions_in_service(&self) -> bool {
-        let workload = self.message_window.info.workload;
-        matches!(workload, WorkloadKind::TxnListAppend | WorkloadKind::TxnRwRegister)
+        !self.txn_keys.is_empty()
             && self.messages.iter().any(|message| calls::key(message).is_some())
     }
 
