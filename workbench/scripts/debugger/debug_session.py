@@ -65,9 +65,9 @@ class Session:
         if time is None or self.seconds is None:
             return text
         if float(time[1]) > self.seconds:
-            return f"{text} That is later than AT=, because {self.node} ran none of your code in between."
+            return f"{text} That is later than AT=, because {self.node} ran none of your code in between, except in set-up."
         if float(time[1]) < self.seconds:
-            return f"{text} That is earlier than AT=, because code runs before its effects show, as with a disk sync."
+            return f"{text} That is earlier than AT=, because code runs before its effects show."
         return text
 
     def never_reached(self) -> str:

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use world::checker::{Finding, Verdict};
 use world::text::{escape_control, wrap};
-use world::workload::{Explanation, Results};
+use world::workload::{Explanation, Paragraph, Results};
 
 use crate::output::rows::Rows;
 use crate::output::run_info::RunOutcome;
@@ -43,25 +43,23 @@ impl Diagnosis {
         let results = run.results.as_ref();
         let rejections = Rejections::of(run);
 
-        // A fatal panic is part of the run's error.
-        let panics = if crash(info).is_some() { &[][..] } else { &info.panics };
-        let mut clues: String = info.caveats.iter().map(|caveat| wrap("", "", caveat)).collect();
-        clues.extend(results.map(mistake_entries));
-        clues.extend(unnoticed_mistakes(info, panics, &rejections));
-
         let paragraph = explanation.paragraphs(&info.partitions).next();
         let why = match (&info.outcome, &paragraph) {
             (RunOutcome::NoVerdict(error), _) => format!("{}\n", escape_control(error)),
             (_, Some(paragraph)) => paragraph.wrapped().trim_start().to_owned(),
             (_, None) => results.map(failed_check).unwrap_or_default(),
         };
-        // The heading of a custom workload's paragraph doesn't say what its checker has found.
-        let specific = paragraph.as_ref().filter(|_| run.history.judgement().is_none());
-        let statement =
-            specific.map(|paragraph| paragraph.statement().unwrap_or(&paragraph.heading));
+
+        // A panic that has ended the run is part of the run's error.
+        let is_quoted = crash(info).is_some() || results.is_none() && why.contains("panicked at ");
+        let panics = if is_quoted { &[][..] } else { &info.panics };
+        let mut clues: String = info.caveats.iter().map(|caveat| wrap("", "", caveat)).collect();
+        clues.extend(results.map(mistake_entries));
+        clues.extend(unnoticed_mistakes(info, panics, &rejections));
+
         Diagnosis {
             verdict: results.map(|results| results.verdict),
-            problem: statement.map_or_else(|| first_problem(run), str::to_owned),
+            problem: paragraph.map_or_else(|| first_problem(run), |first| statement(run, &first)),
             story: useful_story(run).unwrap_or_default(),
             why,
             clues,
@@ -83,6 +81,16 @@ impl Diagnosis {
 
 fn has_only_missed_targets(run: &FinishedRun) -> bool {
     run.results.as_ref().and_then(Results::deciding_finding) == Some(Finding::MISSED_TARGETS)
+}
+
+/// What the `paragraph` that explains a violation says has gone wrong.
+fn statement(run: &FinishedRun, paragraph: &Paragraph) -> String {
+    // The heading of a custom workload's paragraph doesn't say what its checker has found.
+    match run.history.judgement().and_then(|judgement| judgement.rejection()) {
+        Some(rejection) => rejection.message.lines().next().unwrap_or_default(),
+        None => paragraph.statement().unwrap_or(paragraph.heading.trim_start_matches("The ")),
+    }
+    .to_owned()
 }
 
 fn first_problem(run: &FinishedRun) -> String {

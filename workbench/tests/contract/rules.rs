@@ -178,8 +178,9 @@ pub fn check_story(session: &mut Session, output: &Output, smallest: SmallestRun
     let SmallestRun { size, scenario, explanation } = smallest;
     let story = section(&output.text, "What happens");
     session.check(NoPanicNoSilence, !scenario.is_empty(), output, "it shows no scenario");
-    let size = size.split(' ').next();
-    let is_counted = size == Some(&scenario.matches(" op = ").count().to_string());
+    let operations = size.lines().next().and_then(|size| size.split_once(" operation"));
+    let operations = operations.map_or("0", |(count, _)| count);
+    let is_counted = operations == scenario.matches(" op = ").count().to_string();
     session.check(QuotesAndCountsAreExact, is_counted, output, "it miscounts the operations");
     if matches!(subject.bug, Bug::Storms | Bug::PanicsInInit) {
         return;

@@ -114,7 +114,7 @@ fn of_memory(used: MemoryUse, node: Option<&str>, vitals: &Vitals) -> Runaway {
         )
     } else {
         format!(
-            "The memory grew over time, and {alive_tasks} tasks are alive. Look for a collection or a channel that \
+            "The memory grew over time (live tasks: {alive_tasks}). Look for a collection or a channel that \
              only grows, such as a list that collects duplicates. Reserved capacity counts too."
         )
     };

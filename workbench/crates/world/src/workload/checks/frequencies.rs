@@ -8,7 +8,7 @@ use crate::json::fields::Fields;
 use crate::record::classification::is_success;
 use crate::record::history::{Event, Failure};
 use crate::record::message::MessageRef;
-use crate::text::cut;
+use crate::text::{counted, cut};
 use crate::workload::custom::in_words;
 
 const MAX_SHOWN: usize = 3;
@@ -25,12 +25,13 @@ pub(super) fn outcome_in_words(completed: Option<&Event>, success: &str) -> Stri
     }
 }
 
-/// Lists the most frequent names, each cut to `max_chars`: `vote (12), append (3)`.
+/// Lists the most frequent names, each cut to `max_chars`: `vote (12 times), append (1 time)`.
 pub(super) fn most_frequent(counts: &BTreeMap<String, u64>, max_chars: usize) -> String {
     let mut counts: Vec<(&String, &u64)> = counts.iter().collect();
     counts.sort_compact_by_key(|(_, count)| Reverse(**count));
     let shown = counts.iter().take(MAX_SHOWN);
-    let shown = shown.map(|(name, count)| format!("{} ({count})", cut(name, max_chars)));
+    let shown = shown
+        .map(|(name, count)| format!("{} ({})", cut(name, max_chars), counted(**count, "time")));
     let more = (counts.len() > MAX_SHOWN).then(|| "…".to_owned());
     shown.chain(more).collect::<Vec<_>>().join(", ")
 }

@@ -22,7 +22,7 @@ use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, not_
 
 const MAX_SHOWN: usize = 3;
 
-/// A majority that did not answer in time.
+/// A majority that made no progress.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) struct NoProgress {
@@ -227,8 +227,7 @@ impl Reason for NoProgress {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let who = if self.uses_only_services() { "nodes" } else { "majority" };
-        let mut paragraph =
-            Paragraph::new(format!("Why the {who} did not answer in time"), self.from);
+        let mut paragraph = Paragraph::new(format!("Why the {who} made no progress"), self.from);
         paragraph.lines.extend(self.last_change.as_ref().map(LastChange::in_words));
         self.describe_situation(&mut paragraph);
 

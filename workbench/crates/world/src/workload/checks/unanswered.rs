@@ -19,7 +19,7 @@ use crate::workload::explanation::{Annotated, Reason};
 const NEVER_RETURNED: [Finding; 2] = [Finding::LOST, Finding("unseen")];
 
 const DATA_MAY_EXIST: &str =
-    "the final phase could not read everything, so the data that is missing below may still exist";
+    "the final phase could not read everything, so missing data may still exist";
 
 /// The explanations of a run's failed requests.
 #[derive(Default)]

@@ -132,7 +132,7 @@ impl ImpossibleAnswers {
         let list = list(answers.iter());
         let mut lines = vec![match answers.len() {
             1 => {
-                let but = if refused.is_empty() { "" } else { ", except in rejected requests" };
+                let but = if refused.is_empty() { "" } else { ", except in failed requests" };
                 format!("{list}: no client had written {} to the key by then{but}", self.found())
             }
             _ => format!("these cannot all be true: {list}"),
