@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use world::checker::{Finding, Verdict};
+use world::record::judgement::{Judgement, ObjectionKind};
 use world::text::{escape_control, wrap};
 use world::workload::{Explanation, Paragraph, Results};
 
@@ -85,12 +86,15 @@ fn has_only_missed_targets(run: &FinishedRun) -> bool {
 
 /// What the `paragraph` that explains a violation says has gone wrong.
 fn statement(run: &FinishedRun, paragraph: &Paragraph) -> String {
+    let Some(rejection) = run.history.judgement().and_then(Judgement::rejection) else {
+        let heading = paragraph.heading.trim_start_matches("The ");
+        return paragraph.statement().unwrap_or(heading).to_owned();
+    };
     // The heading of a custom workload's paragraph doesn't say what its checker has found.
-    match run.history.judgement().and_then(|judgement| judgement.rejection()) {
-        Some(rejection) => rejection.message.lines().next().unwrap_or_default(),
-        None => paragraph.statement().unwrap_or(paragraph.heading.trim_start_matches("The ")),
+    match rejection.message.lines().next() {
+        Some(line) if rejection.kind == ObjectionKind::Violation => line.to_owned(),
+        _ => first_problem(run),
     }
-    .to_owned()
 }
 
 fn first_problem(run: &FinishedRun) -> String {

@@ -64,22 +64,21 @@ fn assess(stage: &Stage, program: Program) -> Result<Result<String, String>, Err
     let requirements = &assignment(stage)?.requirements()?;
     let tester = &InProcess { name: &stage.name, program };
     let warning = tester.warning_of_statics(&requirements.flags)?;
+    if let Some(warning) = &warning {
+        // The harness would hide the `eprintln!` of a test that passes.
+        print_stderr(warning);
+    }
     let seeds = default_seeds(&requirements.flags);
     let assessor = Assessor { requirements, seeds, tester, progress: &Silent };
 
     let assessment = now(assessor.assess())?;
     let report = now(assessor.report(&assessment))?;
     Ok(match (assessment.result, warning) {
-        (Ok(_), None) => Ok(report),
+        (Ok(_), _) => Ok(report),
         (Err(_), None) => Err(report),
-        (Ok(_), Some(warning)) => {
-            // The harness would hide the `eprintln!` of a test that passes.
-            print_stderr(&warning);
-            Ok(report)
+        (Err(_), Some(warning)) => {
+            Err(format!("{warning}\n\nThe shared state may be the only cause of this:\n{report}"))
         }
-        (Err(_), Some(warning)) => Err(format!(
-            "{warning}\n\nThe shared state may be the only cause of this failure:\n{report}"
-        )),
     })
 }
 

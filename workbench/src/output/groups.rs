@@ -288,7 +288,7 @@ fn describe(failure: &str) -> String {
         "downtime" => "downtime that a minority caused",
         "disk-overhead" => "a disk that is too large",
         "writes-on-read" => "reads that write to disk",
-        "no-progress" => "a majority that made no progress",
+        "no-progress" => "a majority that did not serve requests in time",
         "not-serving" => "nodes that did not serve clients at the end",
         "rarely-served" => "too few answered requests",
         "overloaded" => "queues that did not drain",

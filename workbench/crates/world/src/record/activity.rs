@@ -117,7 +117,9 @@ pub fn is_continuation(line: &str) -> bool {
 /// Appends a [continuation](is_continuation) to the line that it continues.
 #[doc(hidden)]
 pub fn append_continuation(text: &mut String, line: &str) {
-    text.extend([" ", line.trim()]);
+    if !line.trim().is_empty() {
+        text.extend([" ", line.trim()]);
+    }
 }
 
 /// How much text the next activity entry may keep. Early entries keep more text, so that a short run can be shown in

@@ -22,7 +22,7 @@ use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, not_
 
 const MAX_SHOWN: usize = 3;
 
-/// A majority that made no progress.
+/// A majority that did not serve requests in time.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) struct NoProgress {
@@ -227,7 +227,8 @@ impl Reason for NoProgress {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let who = if self.uses_only_services() { "nodes" } else { "majority" };
-        let mut paragraph = Paragraph::new(format!("Why the {who} made no progress"), self.from);
+        let mut paragraph =
+            Paragraph::new(format!("Why the {who} did not serve requests in time"), self.from);
         paragraph.lines.extend(self.last_change.as_ref().map(LastChange::in_words));
         self.describe_situation(&mut paragraph);
 
