@@ -368,6 +368,6 @@ fn only_delivered_replies_count_as_a_polling_loop() {
         }
         printed_with(&run, UniqueIds, &journal)
     };
-    assert_contains(&with_replies("delivered"), "5 times");
-    assert!(!with_replies("lost").contains("5 times"));
+    assert_contains(&with_replies("delivered"), ", 5 times");
+    assert!(!with_replies("lost").contains(", 5 times"));
 }
