@@ -33,6 +33,7 @@ crate::tests![
     a_stall_is_shown_once_and_not_run_again,
     a_failure_ends_with_its_clues_and_its_hints,
     a_missed_checkpoint_is_shrunk,
+    a_checkpoint_whose_requests_have_merely_failed_is_shown_whole,
     a_round_stops_at_its_first_failing_seed,
     a_terminal_shows_a_failure_and_its_fix_on_clear_screens,
     a_server_may_print,
@@ -402,6 +403,23 @@ fn a_missed_checkpoint_is_shrunk() {
         &["of checkpoint 1 of 1 (a restart): 2 operations, 1 node and 1 kill."],
     );
     assert_eq!(stdout.matches(" s  generate at n0").count(), 2, "{stdout}");
+}
+
+fn a_checkpoint_whose_requests_have_merely_failed_is_shown_whole() {
+    let launcher = launcher("silent", "--challenge my-stage --draw").with(|command, folder| {
+        // The server doesn't know this request.
+        let add = |at| format!("{{ at = {at}, node = 'n0', op = 'add', value = 1 }},");
+        let steps: String = (0..3).map(add).collect();
+        let scenario = format!("workload = 'g-counter'\nnode-count = 1\nsteps = [{steps}]");
+        let folder = folder.join("workbench/checkpoints/small");
+        fs::create_dir_all(&folder).expect("a folder");
+        fs::write(folder.join("1-a-sum.toml"), scenario).expect("a file");
+        command
+    });
+    let watch = Watch::of(launcher);
+    watch.wait_for("invalid");
+    let footer = ["too few requests succeeded.", "Whole run of checkpoint 1", "1-a-sum.toml"];
+    assert_in_order(&watch.end().stdout, &footer);
 }
 
 fn a_round_stops_at_its_first_failing_seed() {

@@ -90,7 +90,11 @@ impl<O: Observer> Round<'_, O> {
         let whole = |diagnosis| ShownRun { origin: failing.origin(), search: None, diagnosis };
         if outcome.error.is_none() {
             let mut rerun = self.rerun(&flags, outcome.seed).await?;
-            if let Some(diagnosis) = rerun.diagnosis.take() {
+            if let Some(mut diagnosis) = rerun.diagnosis.take() {
+                // A checkpoint may allow some failed requests, so no single one is the problem.
+                if outcome.is_shrinkable() && !failing.is_shrinkable() {
+                    diagnosis.problem = "too few requests succeeded".into();
+                }
                 let failed = failed.with_run(whole(diagnosis));
                 return Ok(Explained { failed, rerun: Some(rerun) });
             }
