@@ -108,15 +108,8 @@ impl NoProgress {
         }
 
         let names = listed(self.majority.keys());
-        let others = match self.isolated.as_slice() {
-            [] => String::new(),
-            [node] => format!(", while {node} was cut off"),
-            nodes => format!(", while {} were cut off", listed(nodes.iter())),
-        };
-        paragraph.line(format!(
-            "from {from} on, the majority {names} was running and connected{others}"
-        ));
-        paragraph.line(format!("a majority must be able to make progress, but {failure}"));
+        paragraph.line(format!("from {from} on, the majority {names} was running and connected"));
+        paragraph.line(format!("that must be enough to make progress, but {failure}"));
     }
 }
 
