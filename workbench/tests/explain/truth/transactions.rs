@@ -275,12 +275,14 @@ impl Story<'_> {
             let is_done = has_read(self.get(first)?, key, list) && self.wrote(next, key, new)?;
             return Some(is_done && is_later(key, elements(list).last()?, new));
         }
-        let (line, end) = split(line, "; in the end, it is ");
+        let form = "{} wrote key {} = {}; that is the final value, so it counts as later than the {} of {}";
+        if let Some([next, key, new, old, first]) = scan(form, line) {
+            let stays =
+                self.all.iter().any(|call| call.operation.is_final && has_read(call, key, new));
+            return Some(stays && self.wrote(next, key, new)? && self.wrote(first, key, old)?);
+        }
         let [next, key, new, old, first] = scan("{} wrote key {} = {}, over the {} of {}", line)?;
-        let stays = end.is_none_or(|end| {
-            self.all.iter().any(|call| call.operation.is_final && has_read(call, key, end))
-        });
-        Some(stays && self.wrote(next, key, new)? && self.wrote(first, key, old)?)
+        Some(self.wrote(next, key, new)? && self.wrote(first, key, old)?)
     }
 
     /// Checks a sentence about what the final reads returned, or should have returned.

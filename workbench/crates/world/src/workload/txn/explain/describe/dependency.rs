@@ -49,11 +49,13 @@ impl Explainer<'_> {
     fn register_write_write(&self, link: &Dependency, before: &str, after: &str) -> String {
         let wrote = self.did(link.after);
         let old_value = self.written_value(link.before);
-        let mut sentence = format!("{after} {wrote}, over the {old_value} of {before}");
         if self.is_final_value(link.after) {
-            sentence += &format!("; in the end, it is {}", self.written_value(link.after));
+            format!(
+                "{after} {wrote}; that is the final value, so it counts as later than the {old_value} of {before}"
+            )
+        } else {
+            format!("{after} {wrote}, over the {old_value} of {before}")
         }
-        sentence
     }
 
     /// `after` appended an element that comes later than the element of `before`.
