@@ -348,9 +348,7 @@ impl<'a> Source<'a> {
                 format!("{} to services ({})", counted(omitted, "more call"), detail.omitted())
             });
             let later = (unrelated > 0).then(|| match self.past {
-                Some(_) => {
-                    format!("{} that didn't lead to the violation", counted(unrelated, "message"))
-                }
+                Some(_) => counted(unrelated, "other message"),
                 None => counted(unrelated, "later message"),
             });
             let remarks = calls.into_iter().chain(later).map(|omitted| format!("and {omitted}"));
