@@ -190,7 +190,9 @@ fn shortened(sentence: &str, width: usize) -> String {
     let clauses = words.clone().filter(|(start, rest)| {
         start.len() > width / 2 && (start.ends_with([',', ';', ':']) || rest.starts_with(" ("))
     });
-    let mut starts = clauses.chain(words).map(|(start, _)| format!("{start} …"));
+    let mut starts = clauses
+        .chain(words)
+        .map(|(start, _)| format!("{} …", start.trim_end_matches([',', ';', ':'])));
     starts.find(|start| fits(start)).unwrap_or_else(|| sentence.to_owned())
 }
 
@@ -249,6 +251,12 @@ mod tests {
             Hints: echo.md  Page: http://localhost:1\n";
         assert_eq!(footer(17), expected);
         assert_eq!(footer(18).lines().nth(1), Some("Smallest run of seed 1. Scroll up for more."));
+    }
+
+    #[test]
+    fn a_shortened_sentence_does_not_end_in_a_colon() {
+        let sentence = "write cycle (G0): read-committed forbids this";
+        assert_eq!(shortened(sentence, 30), "write cycle (G0) …");
     }
 
     #[test]
