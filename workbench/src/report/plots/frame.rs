@@ -215,7 +215,8 @@ impl Frame<'_> {
 
     /// Lays out the note and the legend, on as many lines as they need.
     fn head(&self) -> Head {
-        let note = wrap_to((f64::from(WIDTH) / LETTER) as usize, "", "", &self.note);
+        // A wide font needs some room at the end of a line.
+        let note = wrap_to((f64::from(WIDTH - 20) / LETTER) as usize, "", "", &self.note);
         let mut legend = vec![];
         let mut corner = (10, 30 + NOTE * note.lines().count() as i32 + 10);
         let entries = self.legend.iter().map(|(mark, words)| (Sample::Mark(*mark), words.as_str()));
