@@ -135,7 +135,7 @@ pub(crate) fn repeat(
     let again = ComparedJournal { before: Box::new(journal), line: vec![], found: found.clone() };
     let journal = Journal::new(again, &options.for_seed(seed).nodes);
     // At the first difference, writing to the journal fails, which ends the run early.
-    let again = simulate(marked, options, seed, journal)?;
+    let again = simulate(marked, options, seed, journal, None)?;
     let blocked = Caveat::blocked(&[again.slept]);
     let other_run = found.lock().take().map(Caveat::OtherRun);
     let thread = (Arc::strong_count(&in_use) > 1).then_some(Caveat::Thread);

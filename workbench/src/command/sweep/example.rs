@@ -33,7 +33,7 @@ use crate::report::sweep::EXAMPLE;
 use crate::run::{FinishedRun, KeptJournal};
 use crate::shrink::parallel::{Confirmed, has_only_too_few_successes};
 use crate::shrink::{Effort, FailureKind, Shrunk, TOO_FEW_SUCCESSES};
-use crate::simulation::simulate_with_logs;
+use crate::simulation::simulate;
 use crate::store::Store;
 use crate::sweep::Nodes;
 
@@ -394,16 +394,15 @@ fn store_simulation<'a>(
 ) -> Result<FinishedRun<'a>, Error> {
     let options = &options.for_seed(seed);
     let journal = Journal::new(store.stream("journal.jsonl")?, &options.nodes);
-    let logs = store.node_logs();
-    let (recording, outcome) = simulate_with_logs(program, options, seed, journal, logs)?;
-    let error = match outcome {
+    let simulated = simulate(program, options, seed, journal, Some(store.node_logs()))?;
+    let error = match simulated.outcome {
         Err(error @ Error::System { .. }) => return Err(error),
         outcome => outcome.err(),
     };
     store.complete("journal.jsonl")?;
     let journal = KeptJournal::Stored(store);
     write_scenario(options, seed, store)?;
-    let run = FinishedRun::new(options, seed, recording, error.as_ref(), journal);
+    let run = FinishedRun::new(options, seed, simulated.recording, error.as_ref(), journal);
     conclude_with(&run, PlanSource::of(options), store, &Console::quiet())?;
     Ok(run)
 }
