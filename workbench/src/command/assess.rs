@@ -50,8 +50,7 @@ impl AssessArguments {
         }
 
         // As in `watch`, the runs get a process of their own, which a server can hang or abort.
-        let this_program = env::current_exe()
-            .map_err(|source| Error::System { doing: "find the simulation".into(), source })?;
+        let this_program = env::current_exe().map_err(Error::system("find the simulation"))?;
         let tester = &StageProgram::of(stage.clone(), Some(this_program), terminal);
         let seeds = seeds.unwrap_or_else(|| default_seeds(&requirements.flags));
 

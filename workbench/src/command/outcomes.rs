@@ -73,7 +73,7 @@ fn print_each(mut next: impl FnMut() -> Next, stdout: &OwnStdout) -> Result<u8, 
         match next() {
             Next::Outcome(outcome) => {
                 let line = serde_json::to_string(&outcome).map_err(io::Error::from);
-                let failed = |source| Error::System { doing: "write to stdout".into(), source };
+                let failed = Error::system("write to stdout");
                 line.and_then(|line| writeln!(stdout.file(), "{line}")).map_err(failed)?;
                 if outcome.is_runaway() {
                     return Ok(0);

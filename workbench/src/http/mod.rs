@@ -106,7 +106,7 @@ impl LocalServer {
     where
         F: Fn(&str) -> HttpResponse + Send + Sync + 'static,
     {
-        let failed = |source| Error::System { doing: "start a web server".into(), source };
+        let failed = Error::system("start a web server");
         let listener = self.listener.try_clone().map_err(failed)?;
         let (guard, post_handlers) = (self.guard.clone(), self.post_handlers.clone());
         let site = Site { guard, page: Box::new(answer), post_handlers };

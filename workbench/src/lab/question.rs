@@ -1,6 +1,8 @@
 //! The questions that the lab's web page asks about an experiment. Only a stage's `simulate` example can answer them,
 //! because the stage's server is compiled into that example.
 
+use std::io;
+
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -40,10 +42,7 @@ impl Question {
             }
             Question::Shrink(experiment) => serde_json::to_string(&smallest(program, experiment)?),
         };
-        json.map_err(|error| Error::System {
-            doing: "write the answer".into(),
-            source: error.into(),
-        })
+        json.map_err(io::Error::from).map_err(Error::system("write the answer"))
     }
 }
 

@@ -100,7 +100,7 @@ impl LabRun {
     pub fn of(program: &Program, experiment: &Experiment) -> Result<LabRun, Error> {
         let Prepared { text, options, seed, end } = experiment.prepare(&experiment.cluster()?)?;
         let run = &finish_run(program.clone(), &options, seed)?;
-        let failed = |source| Error::System { doing: "draw the run".into(), source };
+        let failed = Error::system("draw the run");
         let all = Window { from: Time::ZERO, to: Time::MAX };
         let SecondRun { held, caveats } = match run.results {
             Some(_) => SecondRun::of(program, &options, run)?,

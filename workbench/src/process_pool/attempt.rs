@@ -38,10 +38,8 @@ pub fn attempt(
     observe: impl FnMut(bool, Option<Usage>) -> bool,
 ) -> Result<ProcessRun, Error> {
     let plan = options.plan(seed)?;
-    let runtime = Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .map_err(|source| Error::System { doing: "start a run".into(), source })?;
+    let runtime =
+        Builder::new_current_thread().enable_all().build().map_err(Error::system("start a run"))?;
     let _entered = runtime.enter();
     let (processes, logs) =
         Processes::start_in_temporary_folder(command, &options.nodes, options.has_node_faults())?;

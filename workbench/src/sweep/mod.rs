@@ -415,7 +415,7 @@ impl Sweep {
             thread::Builder::new()
                 .name("sweep".into())
                 .spawn(move || worker.run())
-                .map_err(|source| Error::System { doing: "start a sweep".into(), source })?;
+                .map_err(Error::system("start a sweep"))?;
         }
         Ok(sweep)
     }

@@ -33,9 +33,7 @@ impl<T: Send + 'static> Background<T> {
             let _sender = sender;
             *slot.lock() = Some(work());
         });
-        let thread = thread::Builder::new().spawn(work);
-        let thread =
-            thread.map_err(|source| Error::System { doing: "start a thread".into(), source })?;
+        let thread = thread::Builder::new().spawn(work).map_err(Error::system("start a thread"))?;
         Ok(Background { running, thread: Some(thread), result })
     }
 

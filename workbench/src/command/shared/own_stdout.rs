@@ -29,7 +29,7 @@ impl OwnStdout {
             mute_stderr(true);
             io::Result::Ok(OwnStdout(stdout.into()))
         };
-        take().map_err(|source| Error::System { doing: "redirect stdout".into(), source })
+        take().map_err(Error::system("redirect stdout"))
     }
 
     /// Prints text without colours, as [`print`](runner::console::print) does.

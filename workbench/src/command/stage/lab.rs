@@ -38,5 +38,5 @@ fn exit_after_time_limit() -> Result<(), Error> {
         print_stderr(&format!("The lab gave up after {seconds} s. Try fewer nodes or steps."));
         std::process::exit(NO_VERDICT.into());
     });
-    started.map(drop).map_err(|source| Error::System { doing: "start a thread".into(), source })
+    started.map(drop).map_err(Error::system("start a thread"))
 }

@@ -16,8 +16,7 @@ pub fn block_on<T>(command: impl Future<Output = Result<T, Error>>) -> Result<T,
 /// This is not generic, so that tokio's scheduler is compiled only once.
 fn run_to_end(command: Pin<&mut dyn Future<Output = ()>>) -> Result<(), Error> {
     let runtime = Builder::new_current_thread().enable_all().build();
-    let runtime =
-        runtime.map_err(|source| Error::System { doing: "start the workbench".into(), source })?;
+    let runtime = runtime.map_err(Error::system("start the workbench"))?;
     runtime.block_on(command);
     // After Ctrl-C, don't wait for blocking tasks that are still writing files.
     runtime.shutdown_background();

@@ -23,7 +23,7 @@ pub fn on_enter(pressed: impl Fn() + Send + 'static) -> Result<(), Error> {
         }
     };
     let started = thread::Builder::new().name("enter".into()).spawn(read);
-    started.map_err(|source| Error::System { doing: "read from the terminal".into(), source })?;
+    started.map_err(Error::system("read from the terminal"))?;
     Ok(())
 }
 

@@ -53,8 +53,7 @@ impl WatchedProgram {
             // Prefix the name with `./`, so that the PATH isn't searched if a build briefly removes the file.
             node.file = Path::new(".").join(node.file);
         }
-        let workbench = env::current_exe()
-            .map_err(|source| Error::System { doing: "find the workbench".into(), source })?;
+        let workbench = env::current_exe().map_err(Error::system("find the workbench"))?;
         let name = format!("workbench-watch-{}-{}", process::id(), Local::now().format("%f"));
         let folder = env::temp_dir().join(name);
         DirBuilder::new().mode(0o700).create(&folder).map_err(Error::path("create", &folder))?;

@@ -16,8 +16,7 @@ impl CtrlC {
     ///
     /// Fails if the signal handlers can't be installed.
     pub fn of_process() -> Result<CtrlC, Error> {
-        CtrlC::listen()
-            .map_err(|source| Error::System { doing: "listen for Ctrl-C".into(), source })
+        CtrlC::listen().map_err(Error::system("listen for Ctrl-C"))
     }
 
     fn listen() -> io::Result<CtrlC> {

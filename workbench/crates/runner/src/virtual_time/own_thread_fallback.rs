@@ -12,6 +12,5 @@ pub(super) fn run(
     _nodes: &NodeNames,
     simulation: impl FnOnce(Watchdog) -> io::Result<()>,
 ) -> Result<(), Error> {
-    simulation(Watchdog::default())
-        .map_err(|source| Error::System { doing: "start a simulation".into(), source })
+    simulation(Watchdog::default()).map_err(Error::system("start a simulation"))
 }

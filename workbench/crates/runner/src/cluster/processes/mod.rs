@@ -479,10 +479,8 @@ impl Processes {
 }
 
 fn start_reaper() -> Result<Reaper, Error> {
-    Reaper::start().map_err(|source| Error::System {
-        doing: "start the process that kills nodes if the workbench is killed".into(),
-        source,
-    })
+    Reaper::start()
+        .map_err(Error::system("start the process that kills nodes if the workbench is killed"))
 }
 
 impl Drop for Processes {
