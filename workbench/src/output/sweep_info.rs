@@ -40,9 +40,9 @@ pub struct SweepInfo {
     pub numbers: SweepNumbers,
     /// A phrase for each warning, such as `4 runs with invalid output`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<String>,
+    pub(crate) warnings: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    example_seed: Option<u64>,
+    pub(crate) example_seed: Option<u64>,
     /// Why Maelstrom may pass a node that fails with these seeds.
     #[serde(default, skip_serializing_if = "NotesBySeed::is_empty")]
     pub(crate) notes: NotesBySeed,
@@ -63,18 +63,6 @@ impl SweepInfo {
             example_seed: None,
             notes: NotesBySeed::new(),
         }
-    }
-
-    pub(crate) fn with_warnings(self, warnings: Vec<String>) -> SweepInfo {
-        SweepInfo { warnings, ..self }
-    }
-
-    pub(crate) fn with_notes(self, notes: NotesBySeed) -> SweepInfo {
-        SweepInfo { notes, ..self }
-    }
-
-    pub(crate) fn with_example_seed(self, example_seed: Option<u64>) -> SweepInfo {
-        SweepInfo { example_seed, ..self }
     }
 
     /// A phrase for each warning that the runs reported, such as `4 runs with invalid output`.

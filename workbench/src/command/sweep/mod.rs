@@ -120,10 +120,10 @@ pub(super) fn sweep(
     let rate = judged as f64 * 60.0 / seconds;
     print_stderr(&format!("{runs} in {seconds:.1} s, {rate:.0} per minute"));
 
-    let info = SweepInfo::new(options, &seeds, tally.numbers())
-        .with_warnings(tally.warnings())
-        .with_notes(tally.notes(options))
-        .with_example_seed(example.failure().map(|failure| failure.seed));
+    let mut info = SweepInfo::new(options, &seeds, tally.numbers());
+    info.warnings = tally.warnings();
+    info.notes = tally.notes(options);
+    info.example_seed = example.failure().map(|failure| failure.seed);
     info.write(&store)?;
     store.link_latest()?;
     stdout
