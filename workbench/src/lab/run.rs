@@ -101,14 +101,13 @@ impl LabRun {
         let Prepared { text, options, seed, end } = experiment.prepare(&experiment.cluster()?)?;
         let run = &finish_run(program.clone(), &options, seed)?;
         let failed = Error::system("draw the run");
-        let all = Window { from: Time::ZERO, to: Time::MAX };
         let SecondRun { held, caveats } = match run.results {
             Some(_) => SecondRun::of(program, &options, run)?,
             None => SecondRun::default(),
         };
         let explanation = run.explain()?;
-        let mut window =
-            MessageWindow::of(run, all, MAX_MESSAGES)?.with_violation(run, &explanation);
+        let mut window = MessageWindow::of(run, Window::WHOLE_RUN, MAX_MESSAGES)?
+            .with_violation(run, &explanation);
         window.held = held;
         let (mut verdict, mut why) = (verdict(run), why(run, &explanation));
         // Use the first explanation as the headline, because the checker's headline only counts violations.

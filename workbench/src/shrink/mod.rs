@@ -143,8 +143,7 @@ impl Shrunk {
         let interruptions = Interruptions::of(violation.as_ref(), &run.info, &run.history);
         let mut why = first_paragraph(explanation, &run.info, &interruptions.outages);
         if let Some(Paragraph { lines, .. }) = &mut why {
-            let whole = Window { from: Time::ZERO, to: Time::MAX };
-            let messages = MessageWindow::of(run, whole, SAMPLED_MESSAGES).ok();
+            let messages = MessageWindow::of(run, Window::WHOLE_RUN, SAMPLED_MESSAGES).ok();
             let notes = messages.zip(run.history.activity());
             let notes = notes
                 .map(|(messages, all)| disk_notes(&messages, all, interruptions.relevant_kills()));
@@ -195,9 +194,8 @@ impl Shrunk {
         if self.is_whole() {
             return text;
         }
-        let whole = Window { from: Time::ZERO, to: Time::MAX };
         if let Some(run) = run
-            && let Ok(messages) = MessageWindow::of(run, whole, usize::MAX)
+            && let Ok(messages) = MessageWindow::of(run, Window::WHOLE_RUN, usize::MAX)
         {
             text += &format!("\nWhat happens\n{}", story(&messages, &run.history));
         }

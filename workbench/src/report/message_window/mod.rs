@@ -43,6 +43,9 @@ pub struct Window {
 }
 
 impl Window {
+    /// Everything after the set-up.
+    pub(crate) const WHOLE_RUN: Window = Window { from: Time::ZERO, to: Time::MAX };
+
     /// Whether the interval from `sent` to `ended` overlaps the window.
     pub fn meets(&self, sent: Time, ended: Time) -> bool {
         sent <= self.to && ended >= self.from
@@ -299,7 +302,7 @@ impl MessageWindow {
         most: usize,
     ) -> Result<MessageWindow, Error> {
         let info = RunInfo::read(store)?;
-        let window = window.unwrap_or(Window { from: Time::ZERO, to: Time::MAX });
+        let window = window.unwrap_or(Window::WHOLE_RUN);
         let read = |journal| MessageWindow::read(info, window, most, journal);
         let conflict = store.has(CONFLICT).then(|| store.read(CONFLICT, read_value)).transpose()?;
         let (states, judgement) = (read_states(store)?, read_judgement(store)?);

@@ -5,7 +5,6 @@ use std::io::Write;
 
 use world::error::Error;
 use world::json::file::read_text;
-use world::time::Time;
 
 use super::draft::story;
 use crate::output::run_info::RunOutcome;
@@ -45,6 +44,5 @@ pub(crate) fn is_small(run: &FinishedRun) -> bool {
 
 /// The story of a whole run. Fails if its journal cannot be read.
 pub(crate) fn story_of(run: &FinishedRun) -> Result<String, Error> {
-    let whole = Window { from: Time::ZERO, to: Time::MAX };
-    Ok(story(&MessageWindow::of(run, whole, usize::MAX)?, &run.history))
+    Ok(story(&MessageWindow::of(run, Window::WHOLE_RUN, usize::MAX)?, &run.history))
 }
