@@ -36,7 +36,8 @@ pub fn warn(program: &Path) {
     }
 }
 
-fn sources(rule: &str) -> Vec<PathBuf> {
+/// The inputs listed in a dep-info file. The format is `PROGRAM: a.rs with\ space.rs`.
+pub fn sources(rule: &str) -> Vec<PathBuf> {
     let Some((_, list)) = rule.lines().next().unwrap_or_default().split_once(": ") else {
         return vec![];
     };

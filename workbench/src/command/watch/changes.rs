@@ -20,6 +20,7 @@ use world::text::quoted;
 
 use super::authors::{Authors, Change};
 use crate::challenge::challenges_file;
+use crate::command::shared::stale_program::sources;
 
 /// The time between two polls. A change is reported only once two polls in a row agree, because an editor writes a file
 /// in several steps, and a formatter may then write it again.
@@ -211,20 +212,16 @@ fn stamp(metadata: &Metadata) -> Stamp {
     }
 }
 
-/// The inputs listed in a dep-info file, and their crates' manifests. The format is `PROGRAM: a.rs with\ space.rs`.
+/// The inputs listed in a dep-info file, and their crates' manifests.
 fn build_inputs(dep_info: &Path) -> Vec<OsString> {
-    let text = fs::read_to_string(dep_info).unwrap_or_default().replace("\\ ", "\0");
-    let Some((_, inputs)) = text.lines().next().and_then(|rule| rule.split_once(": ")) else {
-        return vec![];
-    };
+    let text = fs::read_to_string(dep_info).unwrap_or_default();
     // Ignore the output of build scripts, or each build would trigger another build.
     let generated = dep_info.ancestors().nth(2).unwrap_or(dep_info).join("build");
-    let inputs = inputs.split(' ').map(|input| PathBuf::from(input.replace('\0', " ")));
     let with_manifest = |input: PathBuf| {
         let mut manifests = input.ancestors().map(|folder| folder.join("Cargo.toml"));
         manifests.find(|manifest| manifest.is_file()).into_iter().chain([input])
     };
-    let inputs = inputs.filter(|input| !input.starts_with(&generated));
+    let inputs = sources(&text).into_iter().filter(|input| !input.starts_with(&generated));
     inputs.flat_map(with_manifest).map(OsString::from).collect()
 }
 
