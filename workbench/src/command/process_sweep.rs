@@ -63,9 +63,7 @@ impl ProcessSweepArguments {
 /// The default number of seeds for real processes. It is lower if a latency target is set, because every run then lasts
 /// for the full time limit.
 pub(super) fn default_seeds(options: &Options) -> u64 {
-    let limits_latency =
-        options.targets.max_latency.or(options.targets.max_median_latency).is_some();
-    if limits_latency { 10 } else { 100 }
+    if options.limits_latency() { 10 } else { 100 }
 }
 
 /// Runs a program with many seeds at once, and prints how each run ended

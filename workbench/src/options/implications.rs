@@ -23,7 +23,7 @@ impl Options {
     }
 
     /// Every randomised option would change the measured latency.
-    pub(super) fn limits_latency(&self) -> bool {
+    pub(crate) fn limits_latency(&self) -> bool {
         self.targets.max_latency.or(self.targets.max_median_latency).is_some()
     }
 

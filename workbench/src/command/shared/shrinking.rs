@@ -231,7 +231,8 @@ pub fn shrink_scenario_command(path: &Path, options: &Options, node: &NodeComman
     command_line(&this_program(), "shrink", &["--scenario", &path], Some(node))
 }
 
-fn this_program() -> String {
+/// The name with which this program was started.
+pub fn this_program() -> String {
     std::env::args_os().next().map_or("workbench".into(), |name| name.display().to_string())
 }
 

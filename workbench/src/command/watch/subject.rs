@@ -1,7 +1,7 @@
 //! What is watched: a stage, which is built and simulated, or a program, which runs as real processes.
 
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::{env, fs};
 
 use runner::cluster::program::NodeCommand;
 use tokio::process::Command;
@@ -12,7 +12,7 @@ use super::changes::FileChanges;
 use super::program::WatchedProgram;
 use crate::assessment::Tester;
 use crate::command::shared::shrinking::{
-    make_scenario_command, shrink_scenario_command, test_command,
+    make_scenario_command, shrink_scenario_command, test_command, this_program,
 };
 use crate::command::subprocess::stage_program::{StageProgram, stage_crate};
 use crate::options::Options;
@@ -83,8 +83,7 @@ impl WatchSubject {
         match self {
             WatchSubject::Stage(program) => program.test_command(flags),
             WatchSubject::Program(program) => {
-                let workbench = env::args_os().next().unwrap_or("workbench".into());
-                test_command(&workbench.to_string_lossy(), flags, Some(&program.node))
+                test_command(&this_program(), flags, Some(&program.node))
             }
         }
     }

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use world::compact::{IndexSet, SortCompact};
-use world::json::fields::Fields;
 use world::time::Time;
 
 use super::line::{Line, Rank, is_later};
 use super::messages::{body, quoter};
+use crate::report::handling::field;
 use crate::report::message_window::{Message, MessageWindow};
 
 /// The lines for an operation's attempts, from the request `first` until the operation's `end`. `firsts` has the IDs of
@@ -32,8 +32,6 @@ pub fn lines(
     if requests.last().is_none_or(|last| !is_later(last.sent, first.sent)) {
         return vec![];
     }
-    let field =
-        |message: &Message, name| Some(Fields::of(&message.body).ok()?.text(name)?.to_owned());
     let (quoter, mut seen) = (quoter(messages.iter().copied()), IndexSet::default());
     let line = |(index, request): (usize, &&&Message)| {
         let reply = messages.iter().find(|it| field(it, "in_reply_to") == field(request, "msg_id"));
