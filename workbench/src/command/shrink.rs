@@ -120,7 +120,7 @@ fn first_failing(
             Next::NotYet => {}
             Next::End => return Err(nothing_fails(undecided)),
         }
-        if let Some((outcome, run)) = sweep.kept_failure().take()
+        if let Some((outcome, run)) = sweep.kept_failure.take()
             && run.failure().is_some()
             && !has_only_too_few_successes(&run)
         {

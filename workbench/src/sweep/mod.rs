@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread;
 use std::time::Duration;
 
@@ -353,8 +353,9 @@ pub struct Sweep {
     outcomes: Receiver<SeedOutcome>,
     /// The pool for this sweep's runs, if the nodes are real processes.
     pool: Option<ProcessPool>,
-    kept_failure: KeptFailure,
-    throttle: Throttle,
+    /// The sweep's most severe failing run. Only sweeps of real processes keep such a run.
+    pub(crate) kept_failure: KeptFailure,
+    pub(crate) throttle: Throttle,
 }
 
 impl Drop for Sweep {
@@ -409,8 +410,8 @@ impl Sweep {
                 options: options.clone(),
                 seeds: seeds.clone(),
                 outcomes: sender.clone(),
-                kept_failure: sweep.kept_failure(),
-                throttle: if index < unthrottled { None } else { Some(sweep.throttle()) },
+                kept_failure: sweep.kept_failure.clone(),
+                throttle: if index < unthrottled { None } else { Some(sweep.throttle.clone()) },
             };
             thread::Builder::new()
                 .name("sweep".into())
@@ -420,19 +421,8 @@ impl Sweep {
         Ok(sweep)
     }
 
-    /// A handle to the sweep's most severe failing run. Only sweeps of real processes keep such a run. The handle stays
-    /// valid after the sweep is dropped.
-    pub(crate) fn kept_failure(&self) -> KeptFailure {
-        self.kept_failure.clone()
-    }
-
-    pub(crate) fn throttle(&self) -> Throttle {
-        self.throttle.clone()
-    }
-
     /// Waits up to `limit` for the next outcome. Outcomes may arrive in any order.
     pub fn next(&self, limit: Duration) -> Next {
-        use std::sync::mpsc::RecvTimeoutError;
         match self.outcomes.recv_timeout(limit) {
             Ok(outcome) => Next::Outcome(outcome),
             Err(RecvTimeoutError::Timeout) => Next::NotYet,

@@ -67,8 +67,8 @@ impl<'a, 'example> Collector<'a, 'example> {
 
     /// Follows `sweep` to its end. After Ctrl-C, returns without waiting for the runs in progress.
     pub fn collect(mut self, sweep: Sweep, interrupt: &mut Interrupt) -> Result<Tally, Error> {
-        let kept_failure = sweep.kept_failure();
-        let throttle = sweep.throttle();
+        let kept_failure = sweep.kept_failure.clone();
+        let throttle = sweep.throttle.clone();
         let mut sweep = sweep.in_order(self.seeds.start);
         while !self.tally.says_enough() {
             if interrupt.is_requested() {
