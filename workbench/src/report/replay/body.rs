@@ -13,7 +13,7 @@ use crate::report::message_window::MAX_BODY_BYTES;
 const DIGITS: usize = 15;
 
 /// A field of a shape: a name and an optional value. Only `type` has its value stored in the shape.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Field(String, Option<String>);
 
 /// Serialises as `["msg_id"]` or, with a shared value, as `["type","broadcast"]`.

@@ -47,7 +47,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use serde_json::value::RawValue;
-use world::compact::{CollectCompact, SortCompact};
+use world::compact::{CollectCompact, IndexSet, SortCompact};
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
 use world::record::journal::Fate;
@@ -192,17 +192,19 @@ fn services_in(messages: &[&Message]) -> BTreeSet<Service> {
 impl<'a> Trace<'a> {
     /// Fills in `shapes`, `routes`, `route` and `fields`, which say who sent what to whom.
     fn add_contents(&mut self, messages: &[&'a Message], services: &BTreeSet<Service>) {
-        let mut shapes = NumberedRows::default();
-        let mut routes = NumberedRows::default();
+        let mut shapes = IndexSet::default();
+        let mut routes = IndexSet::default();
         for message in messages {
             let (shape, field_values) = shape(&message.body);
             let src = self.number_of(message.src, services);
             let dest = self.number_of(message.dest, services);
-            self.route.push(routes.place((src, dest, shapes.place(shape))));
+            let (shape_index, _) = shapes.insert_full(shape);
+            let (route_index, _) = routes.insert_full((src, dest, shape_index));
+            self.route.push(route_index);
             self.fields.extend(field_values);
         }
-        self.shapes = shapes.rows;
-        self.routes = routes.rows;
+        self.shapes = shapes.into_iter().collect();
+        self.routes = routes.into_iter().collect();
     }
 
     /// An endpoint's number in `routes`. Nodes count from 0, services follow them, and clients count down from -1.
@@ -289,24 +291,6 @@ impl TraceOutage {
             until,
             destroyed: outage.is_destruction(),
         })
-    }
-}
-
-#[derive(Default)]
-struct NumberedRows<T> {
-    rows: Vec<T>,
-    places: BTreeMap<T, usize>,
-}
-
-impl<T: Clone + Ord> NumberedRows<T> {
-    /// The index of `row`, which is added if it is new.
-    fn place(&mut self, row: T) -> usize {
-        let next = self.rows.len();
-        let place = *self.places.entry(row.clone()).or_insert(next);
-        if place == next {
-            self.rows.push(row);
-        }
-        place
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::message::{
     Entries, LogMessage, read_assigned, read_committed, read_offset, read_polled, read_sent,
 };
-use crate::compact::{CollectCompact, IndexMap, SortCompact};
+use crate::compact::{CollectCompact, IndexSet, SortCompact};
 use crate::record::history::{Event, History, Kind, Process};
 
 #[derive(Debug, Default)]
@@ -108,14 +108,13 @@ impl<'a> LogHistory<'a> {
         });
         let mut operations: Vec<LogOperation> = operations.collect();
         operations.sort_compact_by_key(|operation| operation.completion.index);
-        LogHistory { keys: keys.names, operations }
+        LogHistory { keys: keys.names.into_iter().collect(), operations }
     }
 }
 
 #[derive(Default)]
 struct KeyNames {
-    names: Vec<String>,
-    indices: IndexMap<String, usize>,
+    names: IndexSet<String>,
 }
 
 impl KeyNames {
@@ -126,11 +125,7 @@ impl KeyNames {
         if let Some((index, _)) = recent.find(|(_, other)| **other == name) {
             return index;
         }
-        let names = &mut self.names;
-        *self.indices.entry(name).or_insert_with_key(|name| {
-            names.push(name.clone());
-            names.len() - 1
-        })
+        self.names.insert_full(name).0
     }
 
     /// Parses an operation, or returns `None` if its argument is malformed.
