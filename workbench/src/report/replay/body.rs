@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use serde::ser::{Serialize, Serializer};
+use serde::Serialize;
 use serde_json::json;
 use serde_json::value::{RawValue, to_raw_value};
 use world::json::fields::Fields;
@@ -13,18 +13,10 @@ use crate::report::message_window::MAX_BODY_BYTES;
 const DIGITS: usize = 15;
 
 /// A field of a shape: a name and an optional value. Only `type` has its value stored in the shape.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(super) struct Field(String, Option<String>);
-
+///
 /// Serialises as `["msg_id"]` or, with a shared value, as `["type","broadcast"]`.
-impl Serialize for Field {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match self {
-            Field(name, Some(value)) => (name, value).serialize(serializer),
-            Field(name, None) => (name,).serialize(serializer),
-        }
-    }
-}
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize)]
+pub(super) struct Field(String, #[serde(skip_serializing_if = "Option::is_none")] Option<String>);
 
 /// Splits a body into its shape and its remaining values.
 ///
