@@ -9,9 +9,9 @@ use clap::ValueEnum;
 use super::analysis::Analysis;
 use super::anomaly::TransactionOrder;
 use super::judgement::order;
+use super::reads::unwritten;
 use super::replication::is_altered;
 use super::search::{OrderOutcome, search};
-use super::transaction::ValueId;
 use crate::compact::CollectCompact;
 use crate::text::listed;
 use crate::workload::txn::model::Model::{self, *};
@@ -60,10 +60,7 @@ impl Levels {
             levels.undecided = Some("replies do not match their requests");
             return levels;
         }
-        let known = &transactions.known;
-        let is_made_up =
-            |value: &ValueId| known.values[*value].writer.is_none() && !known.is_initial(*value);
-        if transactions.reads().flat_map(|(_, _, shown)| shown).any(is_made_up) {
+        if !unwritten(transactions).is_empty() {
             return levels;
         }
         let looked_for = [None, order(models)];

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::anomaly::Anomaly;
 use super::evidence::Evidence;
+use super::reads::unwritten;
 use super::transaction::{Access, KeyId, MicroOperation, StepId, Transaction, Transactions};
 use crate::record::absences::{Absence, absences};
 use crate::record::clocks::CLOCK;
@@ -42,9 +43,9 @@ pub fn check(
     objects: Objects,
     max_staleness: Option<Duration>,
 ) -> Replication {
-    let sources = ValueSources::find(transactions);
+    let shown = shown_pairs(transactions);
     let reads = Reads::find(history, transactions, max_staleness.unwrap_or(MAX_STALENESS));
-    let never_shown = never_shown(&writing_nodes(history, transactions), &reads, &sources);
+    let never_shown = never_shown(&writing_nodes(history, transactions), &reads, &shown);
 
     let mut missing_writes = vec![];
     if let Some(max_staleness) = max_staleness {
@@ -63,7 +64,7 @@ pub fn check(
     Replication {
         anomalies: vec![
             (Anomaly::AlteredReply, altered.map(|(index, _)| Evidence::Altered(index)).collect()),
-            (Anomaly::UnwrittenValue, sources.unwritten),
+            (Anomaly::UnwrittenValue, unwritten(transactions)),
             (Anomaly::MissingWrite, missing_writes),
         ],
         staleness: reads.missing.iter().map(|read| read.lag).max().unwrap_or_default(),
@@ -71,35 +72,19 @@ pub fn check(
     }
 }
 
-/// Where the values that reads returned came from.
-#[derive(Default)]
-struct ValueSources {
-    /// Pairs of nodes `(writer, reader)` in which the reader returned a value that was written at the writer.
-    shown: BTreeSet<(usize, usize)>,
-    /// The reads that returned a value that no client wrote.
-    unwritten: Vec<Evidence>,
-}
-
-impl ValueSources {
-    fn find(transactions: &Transactions) -> ValueSources {
-        let known = &transactions.known;
-        let mut sources = ValueSources::default();
-        for (read, _, values) in transactions.reads() {
-            let reader = transactions.all[read.transaction].node;
-            let mut has_unwritten = false;
-            for &value in values.iter().filter(|value| !known.is_initial(**value)) {
-                if let Some(writer) = known.values[value].writer {
-                    sources.shown.insert((transactions.all[writer].node, reader));
-                } else {
-                    has_unwritten = true;
-                }
-            }
-            if has_unwritten {
-                sources.unwritten.push(Evidence::Unwritten(read));
+/// Pairs of nodes `(writer, reader)` in which the reader returned a value that was written at the writer.
+fn shown_pairs(transactions: &Transactions) -> BTreeSet<(usize, usize)> {
+    let known = &transactions.known;
+    let mut pairs = BTreeSet::new();
+    for (read, _, values) in transactions.reads() {
+        let reader = transactions.all[read.transaction].node;
+        for &value in values.iter().filter(|value| !known.is_initial(**value)) {
+            if let Some(writer) = known.values[value].writer {
+                pairs.insert((transactions.all[writer].node, reader));
             }
         }
-        sources
     }
+    pairs
 }
 
 /// The nodes that acknowledged a write which other nodes had the chance to return.
@@ -120,7 +105,7 @@ fn writing_nodes(history: &History, transactions: &Transactions) -> BTreeSet<usi
 fn never_shown(
     writers: &BTreeSet<usize>,
     reads: &Reads,
-    sources: &ValueSources,
+    shown: &BTreeSet<(usize, usize)>,
 ) -> Vec<(usize, usize)> {
     let mut pairs = vec![];
     for (&reader, &settled_reads) in &reads.settled {
@@ -128,7 +113,7 @@ fn never_shown(
             continue;
         }
         for &writer in writers {
-            if writer != reader && !sources.shown.contains(&(writer, reader)) {
+            if writer != reader && !shown.contains(&(writer, reader)) {
                 pairs.push((writer, reader));
             }
         }
