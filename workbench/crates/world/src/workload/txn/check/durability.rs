@@ -3,7 +3,7 @@
 //! Suppose that a client appends 1, 2 and 3 in turn, and then reads `[1, 3]`. This history is serializable, because the
 //! append of 2 can be ordered after the read. But whoever crashes a database in a test wants to know about the 2.
 
-use super::transaction::{StepId, Transaction, Transactions, ValueId};
+use super::transaction::{StepId, Transactions};
 use crate::record::history::Kind;
 use crate::workload::txn::objects::Objects;
 
@@ -30,7 +30,8 @@ pub fn vanished_writes(transactions: &Transactions, objects: Objects) -> Vec<Van
     for (read, key, shown) in transactions.reads() {
         let invoked = Some(transactions.all[read.transaction].invoked);
         shown.iter().for_each(|value| last_seen[*value] = invoked);
-        let written_by = last_writer(transactions, shown).map(|writer| {
+        let written_by = transactions.writer(read).map(|index| {
+            let writer = &transactions.all[index];
             writer.completed.filter(|_| writer.kind == Kind::Ok).unwrap_or(usize::MAX)
         });
         reads[key].push((invoked, DatedRead { read, written_by }));
@@ -68,8 +69,4 @@ pub fn vanished_writes(transactions: &Transactions, objects: Objects) -> Vec<Van
         (0..ok.steps().len()).map(move |step| StepId { transaction, step })
     });
     steps.filter_map(vanished).collect()
-}
-
-fn last_writer<'a>(transactions: &'a Transactions, shown: &[ValueId]) -> Option<&'a Transaction> {
-    Some(&transactions.all[transactions.known.values[*shown.last()?].writer?])
 }

@@ -81,10 +81,8 @@ impl Explainer<'_> {
     }
 
     fn keys_of(&self, transaction: usize) -> impl Iterator<Item = String> {
-        (0..self.transactions.all[transaction].steps().len()).map(move |step| {
-            let key = self.transactions.micro_operation(StepId { transaction, step }).key;
-            self.notation.value(&self.transactions.known.keys[key].name)
-        })
+        let steps = self.transactions.all[transaction].steps().iter();
+        steps.map(|step| self.notation.value(&self.transactions.known.keys[step.key].name))
     }
 
     /// Names the lost write behind `evidence`, if there is one.
