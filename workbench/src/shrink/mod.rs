@@ -68,7 +68,7 @@ use crate::output::tally::SmallestRun;
 use crate::report::message_window::{MessageWindow, Window};
 use crate::report::story::abridge::{Part, abridge};
 pub use crate::report::story::story;
-use crate::report::story::{Interruptions, disk_notes};
+use crate::report::story::{Interruptions, disk_notes, story_of};
 use crate::report::violation::FirstViolation;
 use crate::run::FinishedRun;
 use crate::run::rejections::Rejections;
@@ -195,9 +195,9 @@ impl Shrunk {
             return text;
         }
         if let Some(run) = run
-            && let Ok(messages) = MessageWindow::of(run, Window::WHOLE_RUN, usize::MAX)
+            && let Ok(story) = story_of(run)
         {
-            text += &format!("\nWhat happens\n{}", story(&messages, &run.history));
+            text += &format!("\nWhat happens\n{story}");
         }
         // Only a run with a verdict stores its scenario.
         let is_stored = run.is_some_and(|run| run.results.is_some());

@@ -14,12 +14,11 @@ use std::io::{self, BufRead};
 
 use serde::Serialize;
 
-use super::journal::{Fate, JournalLine, queued_at};
-use super::message::{Message, MessageRef};
+use super::journal::{Fate, queued_at};
+use super::message::{Message, MessageRef, read_with_lines};
 use crate::compact::{IndexMap, SortCompact};
 use crate::endpoint::Endpoint;
 use crate::json::fields::Fields;
-use crate::json::file::read_lines;
 use crate::names::NodeNames;
 use crate::time::Time;
 
@@ -95,14 +94,9 @@ impl Load {
     /// Fails if `journal` cannot be read, or is not a journal.
     pub fn read(nodes: &NodeNames, journal: &mut dyn BufRead) -> io::Result<Load> {
         let mut load = Load::default();
-        read_lines(journal, |text| {
-            let line: JournalLine = serde_json::from_str(text)?;
-            if let Some((src, dest)) = nodes.endpoint(&line.src).zip(nodes.endpoint(&line.dest)) {
-                let JournalLine { id, sent, duplicate, body, .. } = line;
-                let message = Message { id, src, dest, sent, fate: line.fate(), duplicate, body };
-                load.add(message, queued_at(text));
-            }
-            Ok(())
+        read_with_lines(nodes, journal, &mut |message, line, text| {
+            // Attempts are compared by the body that was sent, not by its description.
+            load.add(Message { body: line.body, ..message }, queued_at(text));
         })?;
         Ok(load)
     }

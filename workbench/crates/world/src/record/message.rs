@@ -66,7 +66,7 @@ pub(crate) fn read_with_sizes(
 }
 
 /// Calls `take` with each message, its parsed line, and that line's text.
-fn read_with_lines(
+pub(super) fn read_with_lines(
     nodes: &NodeNames,
     journal: &mut dyn BufRead,
     take: &mut dyn FnMut(MessageRef, &JournalLine, &str),
