@@ -38,10 +38,7 @@ pub struct NodeNemesis {
 impl NodeNemesis {
     /// A nemesis that causes these `kinds` of outage, and acts every `interval` on average.
     pub fn new(kinds: &[OutageKind], nodes: usize, interval: Duration, seed: u64) -> NodeNemesis {
-        let series = kinds.iter().map(|kind| match kind {
-            OutageKind::Killed => [Verb::Kill, Verb::Start],
-            OutageKind::Paused => [Verb::Pause, Verb::Resume],
-        });
+        let series = kinds.iter().map(|kind| kind.verbs());
         let rng = random::generator(seed, "node nemesis");
         NodeNemesis { rng, nodes, interval, time: Time::ZERO, series: series.collect() }
     }

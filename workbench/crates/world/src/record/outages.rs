@@ -69,6 +69,14 @@ pub enum OutageKind {
 }
 
 impl OutageKind {
+    /// The verbs that start and end such an outage.
+    pub(crate) fn verbs(self) -> [Verb; 2] {
+        match self {
+            OutageKind::Killed => [Verb::Kill, Verb::Start],
+            OutageKind::Paused => [Verb::Pause, Verb::Resume],
+        }
+    }
+
     /// The node's state during the outage: `down` or `paused`.
     pub fn state(self) -> &'static str {
         match self {
@@ -210,10 +218,7 @@ fn distinct<'a>(nodes: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
 pub fn changes(outages: &[Outage]) -> Vec<(Time, String)> {
     let mut changes: Vec<(Time, &str, &str)> = vec![];
     for outage @ Outage { node, kind, from, until, .. } in outages {
-        let (begin, end) = match kind {
-            OutageKind::Killed => (Verb::Kill, Verb::Start),
-            OutageKind::Paused => (Verb::Pause, Verb::Resume),
-        };
+        let [begin, end] = kind.verbs();
         let done = if outage.is_destruction() { outage.state() } else { begin.done() };
         changes.push((*from, done, node));
         let is_back =

@@ -116,10 +116,7 @@ impl Bursts<'_> {
     fn lasting_fault(&mut self, node: usize) -> Option<Action> {
         let mut faults = vec![];
         for kind in self.outages {
-            let verb = match kind {
-                OutageKind::Killed => Verb::Kill,
-                OutageKind::Paused => Verb::Pause,
-            };
+            let [verb, _] = kind.verbs();
             faults.push(Action::Nodes(NodeFault { verb, nodes: vec![node] }));
         }
         let nodes = &self.draw.nodes;
