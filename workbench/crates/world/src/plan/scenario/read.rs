@@ -123,11 +123,11 @@ impl Reader<'_> {
     fn faulty_messages(&self, items: &[Item]) -> Result<Vec<FaultyMessage>, Mistake> {
         let mut messages: Vec<FaultyMessage> = vec![];
         for item in items {
-            let (place, fault, duplicate_latency) = self.fault(item)?;
-            if messages.iter().any(|earlier| earlier.place == place) {
+            let message = self.fault(item)?;
+            if messages.iter().any(|earlier| earlier.place == message.place) {
                 return Err(Mistake::new(item.span(), "this message is listed twice"));
             }
-            messages.push(FaultyMessage { place, fault, duplicate_latency });
+            messages.push(message);
         }
         Ok(messages)
     }
@@ -275,11 +275,8 @@ impl Reader<'_> {
         self.node_named(string("node", item)?, item)
     }
 
-    /// Parses an entry of `messages`. The last element of the result is the entry's `duplicate-latency`, if any.
-    fn fault(
-        &self,
-        item: &Item,
-    ) -> Result<(MessagePlace, MessageFault, Option<Duration>), Mistake> {
+    /// Parses an entry of `messages`.
+    fn fault(&self, item: &Item) -> Result<FaultyMessage, Mistake> {
         let mut entries = Entries::of(item, "a message")?;
         let src = self.server(entries.need("from", "the sender")?)?;
         let dest = self.server(entries.need("to", "the receiver")?)?;
@@ -307,7 +304,8 @@ impl Reader<'_> {
                         `latency = 250` in milliseconds";
             return Err(Mistake::new(item.span(), what));
         }
-        Ok((place, MessageFault { is_lost, is_duplicated, latency }, duplicate_latency))
+        let fault = MessageFault { is_lost, is_duplicated, latency };
+        Ok(FaultyMessage { place, fault, duplicate_latency })
     }
 
     fn server(&self, item: &Item) -> Result<Endpoint, Mistake> {
