@@ -8,6 +8,7 @@ use super::marks::{Mark, MarkShape, colour};
 use crate::report::ticks::{round_up, whole_ticks};
 
 /// One statistic's values over the runs of a sweep.
+#[derive(Default)]
 pub struct Histogram {
     pub file: &'static str,
     pub title: &'static str,

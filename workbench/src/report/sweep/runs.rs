@@ -86,9 +86,7 @@ fn histograms(info: &SweepInfo) -> [Histogram; 4] {
         title,
         words,
         resolution,
-        valid: vec![],
-        failing: vec![],
-        missing: String::new(),
+        ..Histogram::default()
     };
     let never = match info.numbers.never_converged {
         0 => String::new(),

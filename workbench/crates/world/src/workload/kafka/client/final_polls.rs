@@ -26,7 +26,7 @@ const LIMIT: Duration = Duration::from_secs(10);
 const LONGEST_GAP: Duration = Duration::from_millis(400);
 
 /// The state of the final phase: the logs that each worker still has to read.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct FinalPolls {
     /// Set when the final phase starts. `LogSession` reads this flag to decide which kind of client to create.
     is_final: Rc<Cell<bool>>,
@@ -41,12 +41,7 @@ pub struct FinalPolls {
 impl FinalPolls {
     /// Creates the final phase. `is_final` is set later, when the phase starts.
     pub fn new(is_final: Rc<Cell<bool>>) -> FinalPolls {
-        FinalPolls {
-            is_final,
-            highest: BTreeMap::new(),
-            unread: IndexMap::default(),
-            catch_up: None,
-        }
+        FinalPolls { is_final, ..FinalPolls::default() }
     }
 }
 

@@ -31,7 +31,7 @@ const CRASH_INTERVAL: Duration = Duration::from_secs(60);
 /// The messages of probes are numbered from here, far above those of planned sends.
 const FIRST_PROBE: u64 = 1_000_000_000;
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct LogSession {
     /// The keys in use, each with the number of messages sent to it. The last key is chosen most often.
     slots: Vec<(u32, u32)>,
@@ -58,13 +58,8 @@ impl LogSession {
             next_key: flags.key_count(),
             max_writes_per_key: flags.max_writes_per_key(),
             crash_interval: CRASH_INTERVAL.div_f64((*workers).max(1) as f64),
-            pending: None,
-            unassigned: BTreeSet::new(),
-            next_crash: Time::ZERO,
-            sent: IndexSet::default(),
             resumes: flags.committed_offsets,
-            committed_keys: CommittedKeys::default(),
-            is_final: Rc::default(),
+            ..LogSession::default()
         }
     }
 
