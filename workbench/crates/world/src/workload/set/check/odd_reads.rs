@@ -38,11 +38,10 @@ impl OddReads {
 
 /// Finds the duplicate, mistyped and unknown values that each node returned. Nodes that returned none are omitted.
 pub fn find(history: &History, nodes: &NodeNames, add: &str) -> Vec<(String, OddReads)> {
-    let pairs = || history.pairs();
-    let added = pairs().filter(|(_, invocation, _)| invocation.f == add).count();
+    let added = history.pairs().filter(|(_, invocation, _)| invocation.f == add).count();
     let mut odd: BTreeMap<usize, OddReads> = BTreeMap::new();
     let mut others: BTreeMap<usize, BTreeMap<JsonKey, &JsonValue>> = BTreeMap::new();
-    for (operation, _, completion) in pairs() {
+    for (operation, _, completion) in history.pairs() {
         if let Some((Kind::Ok, Value::Set(elements))) =
             completion.map(|event| (event.kind, &event.value))
         {

@@ -161,7 +161,9 @@ pub fn explain(
         return Ok(Explanation::default());
     }
     let known = ValueReads::read(history, add);
-    let explained = known.follow_copies(nodes, known.find(nodes, set_full, &missing), journal)?;
+    let first = missing.iter().take(MAX_EXPLAINED);
+    let first = first.map(|&value| known.missing_value(value, nodes, set_full)).collect();
+    let explained = known.follow_copies(nodes, first, journal)?;
     Ok(Explanation::new(explained, missing.iter().map(|value| (noun(value), 1))))
 }
 
@@ -184,18 +186,6 @@ impl<'a> ValueReads<'a> {
             }
         }
         ValueReads { adds, reads, outages: outages(history) }
-    }
-
-    /// Collects what the history shows about each value in `missing`, for at most `MAX_EXPLAINED` values.
-    /// [`Self::follow_copies`] then adds what the messages between nodes show.
-    fn find(
-        &self,
-        nodes: &NodeNames,
-        set_full: &SetFullResults,
-        missing: &[usize],
-    ) -> Vec<MissingValue> {
-        let explained = missing.iter().take(MAX_EXPLAINED);
-        explained.map(|&value| self.missing_value(value, nodes, set_full)).collect()
     }
 
     /// What the history shows about one value: how it was added, and which nodes are missing it.
