@@ -6,21 +6,25 @@ use crate::record::history::{Event, Failure, Process, Value};
 
 /// An event as Jepsen writes it, with its value in EDN.
 pub fn operation(event: &Event, value: Edn) -> Edn {
-    let process = match event.process {
-        Process::Client(number) => Edn::from(number),
-        Process::Nemesis => Edn::keyword("nemesis"),
-    };
     let is_final = event.is_final.then_some(("final?", Edn::Bool(true)));
     let fields = [
         ("index", Edn::from(event.index)),
         ("time", Edn::from(event.time.nanos())),
         ("type", Edn::keyword(event.kind.name())),
-        ("process", process),
+        ("process", process(event.process)),
         ("f", Edn::keyword(event.f)),
         ("value", value),
     ];
     let fields = Edn::map(fields.into_iter().chain(is_final));
     Edn::Tagged("jepsen.history.Op", Box::new(fields))
+}
+
+/// A client's number, or `:nemesis`.
+pub(crate) fn process(process: Process) -> Edn {
+    match process {
+        Process::Client(number) => Edn::from(number),
+        Process::Nemesis => Edn::keyword("nemesis"),
+    }
 }
 
 /// An event's value in EDN. Faults (nemesis events) use keywords and sets, as in Jepsen. For example, the partition

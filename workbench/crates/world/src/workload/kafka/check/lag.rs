@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::compact::{CollectCompact, IndexMap};
 use crate::edn::Edn;
 use crate::record::history::{Kind, Process};
+use crate::record::jepsen;
 use crate::time::Time;
 use crate::workload::kafka::log_history::{LogAction, LogHistory};
 
@@ -74,13 +75,9 @@ fn known(history: &LogHistory) -> Vec<Vec<(i64, Time)>> {
 
 impl From<&PollLag> for Edn {
     fn from(PollLag { time, process, key, lag }: &PollLag) -> Edn {
-        let process = match process {
-            Process::Client(number) => Edn::from(*number),
-            Process::Nemesis => Edn::keyword("nemesis"),
-        };
         Edn::map([
             ("time", Edn::Float(time.seconds())),
-            ("process", process),
+            ("process", jepsen::process(*process)),
             ("key", Edn::from(key.as_str())),
             ("lag", Edn::Float(lag.as_secs_f64())),
         ])
