@@ -80,6 +80,6 @@ impl Rule {
 
 impl fmt::Display for Rule {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        write!(formatter, "{} ({})", self.name.replace('_', " "), self.source)
+        write!(formatter, "\"{}\" ({})", self.name.replace('_', " "), self.source)
     }
 }

@@ -48,7 +48,7 @@ pub fn omission(mark: &Mark, repository: &Repository) -> Result<String, String> 
 /// The start of the output of that command, which names the broken rule.
 pub fn broken(mark: &Mark, repository: &Repository) -> Result<String, String> {
     let (_, rule) = read_omission(mark.source(), repository)?;
-    Ok(fenced("text", &[format!("Broken rule: {} …", rule.replace('_', " "))]))
+    Ok(fenced("text", &[format!("Broken rule: \"{}\" …", rule.replace('_', " "))]))
 }
 
 /// An omission's change, and the rule test that it breaks.

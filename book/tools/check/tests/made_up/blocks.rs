@@ -63,7 +63,7 @@ fn an_omission_shows_its_command_and_the_rule_that_it_breaks() {
     let with = |page| with_page(page).with("book/tools/runs/omitted_rules.toml", entry);
     let page = with("<!-- omission lazy -->\n\n<!-- broken lazy -->\n").accepted();
     assert!(page.contains("\ncargo test -p echo --test rules\n"), "{page}");
-    assert!(page.contains("\nBroken rule: it works …\n"), "{page}");
+    assert!(page.contains("\nBroken rule: \"it works\" …\n"), "{page}");
     with("<!-- broken eager -->\n").fails_with("no entry `eager`");
 }
 
