@@ -191,14 +191,14 @@ fn line(
     let line = |text| Line::new(first.sent, Rank::Message(first.id), text);
     match &outcomes[..] {
         [(_, Delivery { request: None, reply: None, .. })] => line(text + repeats),
+        [(_, Delivery { request: Some(mishap), reply: None, .. })] => {
+            line(format!("{text}, {mishap}{repeats}"))
+        }
         _ if is_later(first.sent, earlier) && has_same_repeats => {
             let kind = body.split(' ').next().unwrap_or_default();
             let key = calls::key(first).map(|key| format!(" key:{}", unquoted(&quoter.quote(key))));
             let key = key.unwrap_or_default();
             line(format!("{route} {kind}{key}, as at {earlier}{repeats}"))
-        }
-        [(_, Delivery { request: Some(mishap), reply: None, .. })] => {
-            line(format!("{text}, {mishap}{repeats}"))
         }
         _ => Line { details: rows(true), ..line(text) },
     }
