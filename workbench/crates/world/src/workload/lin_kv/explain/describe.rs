@@ -79,8 +79,8 @@ impl Reason for ImpossibleAnswers {
             let (asked, failure) =
                 (refused.invoked_at(), refused.failure.as_deref().unwrap_or_default());
             paragraph.line(format!(
-                "{refused}, invoked at {asked}, got {failure}: after a definite error, an operation must not \
-                 take effect"
+                "{refused}, invoked at {asked}, got {failure}: a definite error promises that the operation \
+                 took no effect"
             ));
         }
         let more = [&in_doubt, &refused].map(|all| all.len().saturating_sub(MAX_DOUBTS));
