@@ -351,7 +351,9 @@ fn a_failed_request_mentions_the_outage_of_a_peer_only_if_its_node_sent_somethin
     };
     let failure = "it failed at 7.000 s: no answer in time";
     assert_contains(&with_read_at(3), &format!("n1 sent read (1 time) {failure} n0 was killed"));
-    assert!(with_read_at(1).ends_with(&format!("sent at 2.000 s {failure}")));
+    for outside in [1, 7] {
+        assert!(with_read_at(outside).ends_with(&format!("sent at 2.000 s {failure}")));
+    }
 }
 
 #[test]

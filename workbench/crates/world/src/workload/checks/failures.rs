@@ -13,7 +13,7 @@ use crate::error_code::ErrorCode;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::absences::absences;
-use crate::record::history::{History, Kind};
+use crate::record::history::{Failure, History, Kind};
 use crate::record::message::{MessageRef, read_with_queue_times};
 use crate::record::outages::{Outage, outages};
 use crate::record::partitions::PartitionRecord;
@@ -78,6 +78,7 @@ pub(super) fn explain(
     let mut search = RequestSearch::default();
     read_with_queue_times(nodes, journal, &mut |message, queued| {
         traffic.add_client_request(&message, queued, first, nodes);
+        traffic.add_error(&message, first);
         traffic.add_server_message(&message, first);
         search.add(&message, first);
     })?;
@@ -146,6 +147,8 @@ struct NodeTraffic {
     /// The requests that clients sent to the node at the same moment as the failed one, by ID. For each, how it waited
     /// in the node's queue, if it did.
     simultaneous: BTreeMap<u64, Option<String>>,
+    /// The ID of the error that ended the client's wait, once the journal has reached it.
+    error_id: Option<u64>,
 }
 
 impl NodeTraffic {
@@ -165,6 +168,26 @@ impl NodeTraffic {
         }
     }
 
+    fn add_error(&mut self, message: &MessageRef, failed: &FailedOperation) {
+        if message.src == Endpoint::Node(failed.node)
+            && message.dest.is_client()
+            && message.sent == failed.at
+            && message.type_name() == "error"
+        {
+            self.error_id.get_or_insert(message.id);
+        }
+    }
+
+    /// Whether `message` was sent while the client waited. The next request may arrive at the very moment of the
+    /// failure, so the time alone doesn't decide.
+    fn is_during_wait(&self, message: &MessageRef, failed: &FailedOperation) -> bool {
+        if message.sent != failed.at {
+            return (failed.invoked.time..failed.at).contains(&message.sent);
+        }
+        !matches!(failed.failure, Failure::Timeout)
+            && self.error_id.is_none_or(|error| message.id < error)
+    }
+
     fn add_server_message(&mut self, message: &MessageRef, failed: &FailedOperation) {
         if !message.is_between_servers() || message.duplicate {
             return;
@@ -173,7 +196,7 @@ impl NodeTraffic {
         if message.dest == node {
             self.exchanges.add_reply(message);
         }
-        if message.src == node && (failed.invoked.time..=failed.at).contains(&message.sent) {
+        if message.src == node && self.is_during_wait(message, failed) {
             *self.sent.entry(message.type_name()).or_default() += 1;
             self.exchanges.add_request(message);
             if message.delivered().is_none() {
