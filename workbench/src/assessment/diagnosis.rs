@@ -1,5 +1,6 @@
 //! What the record of one failing run says about the server's mistake, without the run's statistics.
 
+use runner::cluster::failure::panicked;
 use serde::{Deserialize, Serialize};
 use world::checker::{Finding, Verdict};
 use world::record::judgement::{Judgement, ObjectionKind};
@@ -52,7 +53,7 @@ impl Diagnosis {
         };
 
         // A panic that has ended the run is part of the run's error.
-        let is_quoted = crash(info).is_some() || results.is_none() && why.contains("panicked at ");
+        let is_quoted = crash(info).is_some() || results.is_none() && panicked(&why).is_some();
         let panics = if is_quoted { &[][..] } else { &info.panics };
         let mut clues: String = info.caveats.iter().map(|caveat| wrap("", "", caveat)).collect();
         clues.extend(results.map(mistake_entries));

@@ -105,6 +105,12 @@ pub fn panicked(line: &str) -> Option<(&str, &str)> {
     (location.contains(':') || location == "an unknown place").then_some((task, location))
 }
 
+/// Parses the line with which `common` logs a claim. Returns its JSON.
+#[doc(hidden)]
+pub fn claim(line: &str) -> Option<&str> {
+    line.strip_prefix("claim: ")
+}
+
 /// Parses the other lines that `common` logs when serde fails. Returns what the node could not do, as a verb and its
 /// object, and the reason.
 pub fn serde_error(line: &str) -> Option<(&'static str, &str, &str)> {

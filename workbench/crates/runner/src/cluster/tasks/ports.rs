@@ -239,7 +239,7 @@ impl Ports {
         match output {
             _ if self.is_killed() => {}
             Output::Log(line) => {
-                if !line.starts_with("claim: ") {
+                if failure::claim(&line).is_none() {
                     system::note_print(self.wiring.node, line.as_bytes());
                     system::note_print(self.wiring.node, b"\n");
                 }
