@@ -88,8 +88,7 @@ fn has_only_missed_targets(run: &FinishedRun) -> bool {
 /// What the `paragraph` that explains a violation says has gone wrong.
 fn statement(run: &FinishedRun, paragraph: &Paragraph) -> String {
     let Some(rejection) = run.history.judgement().and_then(Judgement::rejection) else {
-        let heading = paragraph.heading.trim_start_matches("The ");
-        return paragraph.statement().unwrap_or(heading).to_owned();
+        return paragraph.problem().to_owned();
     };
     // The heading of a custom workload's paragraph doesn't say what its checker has found.
     match rejection.message.lines().next() {

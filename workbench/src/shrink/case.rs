@@ -367,6 +367,15 @@ impl Case {
 
     /// Describes the size: `1 operation, 2 nodes and 1 partition`.
     pub fn size(&self) -> String {
+        joined(self.size_parts(), "and")
+    }
+
+    /// Like [`Case::size`], but without `0 operations`, which would be confusing below the requests of a check.
+    pub(crate) fn short_size(&self) -> String {
+        joined(self.size_parts().skip(usize::from(self.operations().is_empty())), "and")
+    }
+
+    fn size_parts(&self) -> impl Iterator<Item = String> {
         let timed = FaultKind::ALL.iter().map(|&kind| {
             let steps = self.split_off(kind).0;
             (steps.iter().filter(|step| !step.is_recovery()).count(), kind.noun())
@@ -377,7 +386,7 @@ impl Case {
             timed.chain([(faulty, "message fault"), (all().count() - faulty, "slow message")]);
         let basics = [(self.operations().len(), "operation"), (self.options.nodes.count(), "node")];
         let parts = basics.into_iter().chain(faults.filter(|(count, _)| *count > 0));
-        joined(parts.map(|(count, noun)| counted(count, noun)), "and")
+        parts.map(|(count, noun)| counted(count, noun))
     }
 }
 

@@ -134,13 +134,10 @@ impl ShownRun {
 
     /// The title and the size. The size says which faults the failure needs, even if they have scrolled away.
     pub fn describe(&self) -> String {
-        let Some(ShrinkResult { size, .. }) = &self.search else {
-            return format!("{}.", self.title());
-        };
-        // The story may list the requests of a check, which the size doesn't count.
-        let size =
-            size.trim_start_matches("0 operations, ").trim_start_matches("0 operations and ");
-        format!("{}: {size}.", self.title())
+        match &self.search {
+            Some(search) => format!("{}: {}.", self.title(), search.size),
+            None => format!("{}.", self.title()),
+        }
     }
 }
 

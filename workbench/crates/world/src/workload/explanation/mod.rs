@@ -364,6 +364,12 @@ impl Paragraph {
         heading.strip_prefix("Why ").or(heading.strip_prefix("How ")).or(without_note)
     }
 
+    /// The statement, or else the name of the anomaly.
+    #[doc(hidden)]
+    pub fn problem(&self) -> &str {
+        self.statement().unwrap_or(self.heading.trim_start_matches("The "))
+    }
+
     /// The paragraph for a terminal, after an empty line.
     #[doc(hidden)]
     pub fn wrapped(&self) -> String {
