@@ -357,6 +357,23 @@ fn a_failed_request_mentions_the_outage_of_a_peer_only_if_its_node_sent_somethin
 }
 
 #[test]
+fn messages_after_the_error_do_not_count_for_a_failed_request() {
+    let mut run = Run::new();
+    run.availability = Some(Availability::Total);
+    let request = run.invoke(1_000, 1, "generate", Value::None);
+    run.fail(2_000, request, Failure::Reply { code: json!(11), text: "no leader".into() });
+
+    let line = |id: u64, dest: &str, kind: &str| {
+        let (at, body) = (2_000_000_000_u64, json!({"type": kind}));
+        json!({"id": id, "src": "n1", "dest": dest, "sent": at, "delivered": at, "body": body})
+    };
+    let (before, error, after) =
+        (line(0, "n0", "ask"), line(1, "c1", "error"), line(2, "n0", "ask"));
+    let printed = printed_with(&run, UniqueIds, &format!("{before}\n{error}\n{after}"));
+    assert_contains(&printed, "n1 sent ask (1 time)");
+}
+
+#[test]
 fn only_delivered_replies_count_as_a_polling_loop() {
     let mut run = two_timeouts();
     (run.targets.max_failures, run.targets.excuse_outages) = (Some(0), true);
