@@ -357,20 +357,33 @@ fn a_failed_request_mentions_the_outage_of_a_peer_only_if_its_node_sent_somethin
 }
 
 #[test]
-fn messages_after_the_error_do_not_count_for_a_failed_request() {
-    let mut run = Run::new();
-    run.availability = Some(Availability::Total);
-    let request = run.invoke(1_000, 1, "generate", Value::None);
-    run.fail(2_000, request, Failure::Reply { code: json!(11), text: "no leader".into() });
-
-    let line = |id: u64, dest: &str, kind: &str| {
-        let (at, body) = (2_000_000_000_u64, json!({"type": kind}));
-        json!({"id": id, "src": "n1", "dest": dest, "sent": at, "delivered": at, "body": body})
+fn messages_after_the_answer_do_not_count_for_a_failed_request() {
+    let line = |id: u64, seconds: u64, src: &str, dest: &str, kind: &str| {
+        let (at, body) = (seconds * 1_000_000_000, json!({"type": kind}));
+        json!({"id": id, "src": src, "dest": dest, "sent": at, "delivered": at, "body": body})
+            .to_string()
     };
-    let (before, error, after) =
-        (line(0, "n0", "ask"), line(1, "c1", "error"), line(2, "n0", "ask"));
-    let printed = printed_with(&run, UniqueIds, &format!("{before}\n{error}\n{after}"));
-    assert_contains(&printed, "n1 sent ask (1 time)");
+    let error = Failure::Reply { code: json!(11), text: "no leader".into() };
+    let malformed =
+        Failure::Malformed { text: "no id".into(), kind: "no id".into(), body: "{}".into() };
+
+    for (failure, answer) in [(error, "error"), (malformed, "generate_ok")] {
+        let mut run = Run::new();
+        run.availability = Some(Availability::Total);
+        let request = run.invoke(1_000, 1, "generate", Value::None);
+        run.fail(2_000, request, failure);
+        let journal = [
+            line(0, 1, "c1", "n1", "generate"),
+            line(1, 2, "n1", "c2", "error"),
+            line(2, 2, "n1", "n0", "ask"),
+            line(3, 2, "n1", "c1", answer),
+            line(4, 2, "n1", "n0", "ask"),
+        ];
+        assert_contains(
+            &printed_with(&run, UniqueIds, &journal.join("\n")),
+            "n1 sent ask (1 time)",
+        );
+    }
 }
 
 #[test]

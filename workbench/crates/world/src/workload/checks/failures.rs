@@ -74,11 +74,11 @@ pub(super) fn explain(
     journal: &mut dyn BufRead,
 ) -> io::Result<Option<FailedRequest>> {
     let Some((first, others)) = failures.split_first() else { return Ok(None) };
-    let mut traffic = NodeTraffic::default();
+    let mut traffic = NodeTraffic { position: position(first, history), ..NodeTraffic::default() };
     let mut search = RequestSearch::default();
     read_with_queue_times(nodes, journal, &mut |message, queued| {
         traffic.add_client_request(&message, queued, first, nodes);
-        traffic.add_error(&message, first);
+        traffic.add_answer(&message, first);
         traffic.add_server_message(&message, first);
         search.add(&message, first);
     })?;
@@ -95,7 +95,7 @@ pub(super) fn explain(
         requested,
         failed: first.at,
         failure: cut(first.failure.in_words(), MAX_CHARS),
-        waited: traffic.wait_of(first, history),
+        waited: traffic.wait(),
         outages: relevant_outages(first, node, !traffic.sent.is_empty(), history),
         is_during_start_up: traffic.undelivered.is_empty() && is_during_start_up(first, history),
         repeated: traffic.exchanges.most_repeated(),
@@ -147,8 +147,11 @@ struct NodeTraffic {
     /// The requests that clients sent to the node at the same moment as the failed one, by ID. For each, how it waited
     /// in the node's queue, if it did.
     simultaneous: BTreeMap<u64, Option<String>>,
-    /// The ID of the error that ended the client's wait, once the journal has reached it.
-    error_id: Option<u64>,
+    /// The failed request's position in `simultaneous`.
+    position: usize,
+    /// The failed request's client, and the ID of the reply that ended its wait, once the journal has reached them.
+    client: Option<Endpoint>,
+    answer_id: Option<u64>,
 }
 
 impl NodeTraffic {
@@ -164,17 +167,19 @@ impl NodeTraffic {
             && message.sent == failed.invoked.time
         {
             let wait = queued.map(|at| describe_wait(&nodes[failed.node], at, message.fate));
+            if self.simultaneous.len() == self.position {
+                self.client = Some(message.src);
+            }
             self.simultaneous.insert(message.id, wait);
         }
     }
 
-    fn add_error(&mut self, message: &MessageRef, failed: &FailedOperation) {
-        if message.src == Endpoint::Node(failed.node)
-            && message.dest.is_client()
-            && message.sent == failed.at
-            && message.type_name() == "error"
-        {
-            self.error_id.get_or_insert(message.id);
+    fn add_answer(&mut self, message: &MessageRef, failed: &FailedOperation) {
+        // An operation may consist of several requests, of which the first ones succeed.
+        let is_failure =
+            message.type_name() == "error" || matches!(failed.failure, Failure::Malformed { .. });
+        if Some(message.dest) == self.client && message.sent == failed.at && is_failure {
+            self.answer_id.get_or_insert(message.id);
         }
     }
 
@@ -185,7 +190,7 @@ impl NodeTraffic {
             return (failed.invoked.time..failed.at).contains(&message.sent);
         }
         !matches!(failed.failure, Failure::Timeout)
-            && self.error_id.is_none_or(|error| message.id < error)
+            && self.answer_id.is_none_or(|answer| message.id < answer)
     }
 
     fn add_server_message(&mut self, message: &MessageRef, failed: &FailedOperation) {
@@ -206,15 +211,20 @@ impl NodeTraffic {
     }
 
     /// How the failed request waited in its node's queue, if it did.
-    fn wait_of(&self, failed: &FailedOperation, history: &History) -> Option<String> {
-        // Simultaneous requests to one node have the same order in the history as in the journal.
-        let earlier = history.pairs().filter(|(operation, invoked, _)| {
-            operation.node == failed.node
-                && invoked.time == failed.invoked.time
-                && invoked.index < failed.invoked.index
-        });
-        self.simultaneous.values().nth(earlier.count())?.clone()
+    fn wait(&self) -> Option<String> {
+        self.simultaneous.values().nth(self.position)?.clone()
     }
+}
+
+/// How many requests reached the node before the failed one, at the same moment. They have the same order in the
+/// history as in the journal.
+fn position(failed: &FailedOperation, history: &History) -> usize {
+    let earlier = history.pairs().filter(|(operation, invoked, _)| {
+        operation.node == failed.node
+            && invoked.time == failed.invoked.time
+            && invoked.index < failed.invoked.index
+    });
+    earlier.count()
 }
 
 /// The outages that may have kept `node` from answering. If it has sent no messages, it wasn't waiting for a reply, so
