@@ -102,7 +102,7 @@ pub fn came_before_init(line: &str) -> bool {
 pub fn panicked(line: &str) -> Option<(&str, &str)> {
     let (task, rest) = line.split_once(" panicked at ")?;
     let location = rest.split(": ").next()?.trim_end_matches(':');
-    (location.contains(':') || location == "an unknown place").then_some((task, location))
+    (location.contains(".rs:") || location == "an unknown place").then_some((task, location))
 }
 
 /// Parses the line with which `common` logs a claim. Returns its JSON.
