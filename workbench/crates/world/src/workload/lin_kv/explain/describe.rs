@@ -79,7 +79,7 @@ impl Reason for ImpossibleAnswers {
             let (asked, failure) =
                 (refused.invoked_at(), refused.failure.as_deref().unwrap_or_default());
             paragraph.line(format!(
-                "{refused}, invoked at {asked}, got {failure}: a definite error promises that the operation \
+                "{refused}, invoked at {asked}, got {failure}: a definite error guarantees that the operation \
                  took no effect"
             ));
         }
