@@ -364,8 +364,8 @@ fn messages_after_the_answer_do_not_count_for_a_failed_request() {
             .to_string()
     };
     let error = Failure::Reply { code: json!(11), text: "no leader".into() };
-    let malformed =
-        Failure::Malformed { text: "no id".into(), kind: "no id".into(), body: "{}".into() };
+    let body = json!({"type": "generate_ok"}).to_string();
+    let malformed = Failure::Malformed { text: "no id".into(), kind: "no id".into(), body };
 
     for (failure, answer) in [(error, "error"), (malformed, "generate_ok")] {
         let mut run = Run::new();

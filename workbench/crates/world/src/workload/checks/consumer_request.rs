@@ -73,12 +73,7 @@ impl RequestSearch {
     fn add_reply(&mut self, message: &MessageRef, body: &Fields, failed: &FailedOperation) {
         let msg_id = body.text("in_reply_to").unwrap_or_default().to_owned();
         let request = self.candidates.remove(&(message.dest, msg_id));
-        let is_the_failure = match failed.failure {
-            Failure::Timeout => false,
-            Failure::Reply { .. } => message.type_name() == "error",
-            Failure::Malformed { body, .. } => *body == excerpt(message.body.get()),
-        };
-        if is_the_failure && message.sent == failed.at && self.rejected.is_none() {
+        if is_the_failure(message, failed) && self.rejected.is_none() {
             self.rejected = request;
         }
     }
@@ -91,4 +86,14 @@ impl RequestSearch {
         let unanswered = self.candidates.into_values().filter(|request| request.sent < failed.at);
         unanswered.min_by_key(|request| request.id)
     }
+}
+
+/// Whether `reply` could be the one with which the operation failed. Its earlier requests may have succeeded.
+pub(super) fn is_the_failure(reply: &MessageRef, failed: &FailedOperation) -> bool {
+    let has_same_content = match failed.failure {
+        Failure::Timeout => false,
+        Failure::Reply { .. } => reply.type_name() == "error",
+        Failure::Malformed { body, .. } => *body == excerpt(reply.body.get()),
+    };
+    has_same_content && reply.sent == failed.at
 }

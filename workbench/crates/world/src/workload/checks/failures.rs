@@ -5,7 +5,7 @@ use std::io::{self, BufRead};
 
 use serde::Serialize;
 
-use super::consumer_request::RequestSearch;
+use super::consumer_request::{RequestSearch, is_the_failure};
 use super::frequencies::{Exchanges, most_frequent};
 use crate::checker::unreachable::FailedOperation;
 use crate::endpoint::Endpoint;
@@ -175,10 +175,7 @@ impl NodeTraffic {
     }
 
     fn add_answer(&mut self, message: &MessageRef, failed: &FailedOperation) {
-        // An operation may consist of several requests, of which the first ones succeed.
-        let is_failure =
-            message.type_name() == "error" || matches!(failed.failure, Failure::Malformed { .. });
-        if Some(message.dest) == self.client && message.sent == failed.at && is_failure {
+        if Some(message.dest) == self.client && is_the_failure(message, failed) {
             self.answer_id.get_or_insert(message.id);
         }
     }
