@@ -186,6 +186,15 @@ mod tests {
     }
 
     #[test]
+    fn a_panic_needs_a_location_in_the_code() {
+        assert_eq!(
+            panicked("a task panicked at a.rs:7:13: no luck"),
+            Some(("a task", "a.rs:7:13"))
+        );
+        assert_eq!(panicked("the leader panicked at 12:00"), None);
+    }
+
+    #[test]
     fn the_time_of_a_failure_can_be_read_back() {
         let at = Time::ZERO + Duration::from_millis(3200);
         assert_eq!(time_of(&format!("{}, {}", killed_by(9), into_the_run(at))), Some(at));
