@@ -215,7 +215,7 @@ impl Frame<'_> {
 
     /// Lays out the note and the legend, on as many lines as they need.
     fn head(&self) -> Head {
-        // A wide font needs some room at the end of a line.
+        // The margin keeps a line in a wide font from being cut off.
         let note = wrap_to((f64::from(WIDTH - 20) / LETTER) as usize, "", "", &self.note);
         let mut legend = vec![];
         let mut corner = (10, 30 + NOTE * note.lines().count() as i32 + 10);
