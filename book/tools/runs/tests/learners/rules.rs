@@ -70,6 +70,7 @@ fn a_bug_breaks_the_rule_that_forbids_it() {
     for (subject, name) in [
         (registers(&[Paxos, PromisesNotSaved]), "a_promise_holds_even_after_a_restart"),
         (raft(&[NoHeartbeats]), "a_leader_keeps_sending_heartbeats"),
+        (raft(&[Timers(1_500, 500)]), "a_heartbeat_arrives_before_the_timer_expires"),
         (raft(&[VoteNotSaved]), RESTARTED_VOTER),
         (raft(&[PreVote, VoteNotSaved]), RESTARTED_VOTER),
         (raft(&[Lease, VoteNotSaved]), RESTARTED_VOTER),
