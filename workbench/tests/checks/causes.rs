@@ -375,9 +375,11 @@ fn messages_after_the_answer_do_not_count_for_a_failed_request() {
         let journal = [
             line(0, 1, "c1", "n1", "generate"),
             line(1, 2, "n1", "c2", "error"),
-            line(2, 2, "n1", "n0", "ask"),
-            line(3, 2, "n1", "c1", answer),
-            line(4, 2, "n1", "n0", "ask"),
+            // An operation may consist of several requests, such as a poll and a commit.
+            line(2, 2, "n1", "c1", "earlier_request_ok"),
+            line(3, 2, "n1", "n0", "ask"),
+            line(4, 2, "n1", "c1", answer),
+            line(5, 2, "n1", "n0", "ask"),
         ];
         assert_contains(
             &printed_with(&run, UniqueIds, &journal.join("\n")),
