@@ -127,7 +127,9 @@ impl<'a> Trail<'a> {
         })
     }
 
-    /// Looks for the cause of one wrong read.
+    /// Traces a wrong sum to its source: a mistake in the node that returned it, a stale read, or a wrong stored value.
+    /// Clues can mislead, because a node may compute its sum in an unexpected way. So this function prefers a set of
+    /// clues that explains exactly the amount by which the sum is wrong.
     fn diagnose(
         &self,
         wrong: &WrongSum,
@@ -136,16 +138,25 @@ impl<'a> Trail<'a> {
         history: &History,
     ) -> Diagnosis {
         let off_by = results.off_by(wrong.value);
-        let mut clues = self.clues(wrong, results);
-        let mut causes = self.duplicated_adds(wrong, results, &clues);
-        let resets = self.resets(wrong, results, &mut clues);
+        let view = self.keys.view(&wrong.node, wrong.invocation.time, wrong.completion.time);
+        let mut clues = match &view {
+            Some(view) => self.clues_in_service(wrong, results, view),
+            None => self.clues_in_messages(wrong, results),
+        };
+        let mut causes = vec![];
+        let mut resets = vec![];
+        if let Some(view) = &view {
+            causes = self.duplicated_adds(wrong, results, view, &clues);
+            resets = self.resets(wrong, results, view, &mut clues);
+        }
         causes.extend(resets.iter().map(|reset| reset.sentence.clone()));
 
         // Weaker clues are a last resort, and hold only if no client subtracts.
         if clues.is_empty() && causes.is_empty() && self.only_grows() {
-            let weak_clue =
-                went_back(wrong, results, nodes, history).or_else(|| self.cut_off(wrong, -off_by));
-            clues.extend(weak_clue);
+            clues.extend(went_back(wrong, results, nodes, history));
+            if clues.is_empty() && view.is_none() {
+                clues.extend(self.deltas.cut_off(&wrong.node, -off_by, &self.adds));
+            }
         }
 
         let more_causes = causes.len().saturating_sub(MAX_CLUES);
@@ -166,16 +177,6 @@ impl<'a> Trail<'a> {
             more_clues,
         };
         Diagnosis { read, causes, first_reset: resets.first().map(|reset| reset.at) }
-    }
-
-    /// Traces a wrong sum to its source: a mistake in the node that returned it, a stale read, or a wrong stored value.
-    /// Clues can mislead, because a node may compute its sum in an unexpected way. So this function prefers a set of
-    /// clues that explains exactly the amount by which the sum is wrong.
-    fn clues(&self, wrong: &WrongSum, results: &CounterResults) -> Vec<Clue> {
-        match self.keys.view(&wrong.node, wrong.invocation.time, wrong.completion.time) {
-            Some(view) => self.clues_in_service(wrong, results, &view),
-            None => self.clues_in_messages(wrong, results),
-        }
     }
 
     /// The clues for a node that gets its sum from a key-value service. `view` is what the node had seen there.
@@ -249,12 +250,10 @@ impl<'a> Trail<'a> {
         &self,
         wrong: &WrongSum,
         results: &CounterResults,
+        view: &ReaderView,
         clues: &[Clue],
     ) -> Vec<String> {
         let answered = wrong.completion.time;
-        let Some(view) = self.keys.view(&wrong.node, wrong.invocation.time, answered) else {
-            return vec![];
-        };
         let seen =
             self.duplicated.iter().filter(|cas| view.contains(&cas.key) && cas.applied <= answered);
         let added: Vec<(&DuplicatedCas, i64)> = seen
@@ -282,12 +281,14 @@ impl<'a> Trail<'a> {
         &self,
         wrong: &WrongSum,
         results: &CounterResults,
+        view: &ReaderView,
         clues: &mut Vec<Clue>,
     ) -> Vec<Reset<'_>> {
-        let view = self.keys.view(&wrong.node, wrong.invocation.time, wrong.completion.time);
         let has_only_totals = clues.iter().all(|clue| matches!(clue, Clue::Miscounted { .. }));
-        let Some(view) = view.filter(|_| has_only_totals) else { return vec![] };
-        let mut resets = self.keys.resets(&view, self.only_grows());
+        if !has_only_totals {
+            return vec![];
+        }
+        let mut resets = self.keys.resets(view, self.only_grows());
         let has_wrong_total = |reset: &Reset| {
             clues
                 .iter()
@@ -305,13 +306,6 @@ impl<'a> Trail<'a> {
             resets.retain(has_wrong_total);
         }
         resets
-    }
-
-    /// Returns a clue if `wrong.node` stopped getting another node's messages.
-    fn cut_off(&self, wrong: &WrongSum, shortfall: i128) -> Option<Clue> {
-        let (invoked, answered) = (wrong.invocation.time, wrong.completion.time);
-        let has_read = self.keys.view(&wrong.node, invoked, answered).is_some();
-        self.deltas.cut_off(&wrong.node, shortfall, &self.adds).filter(|_| !has_read)
     }
 
     fn only_grows(&self) -> bool {
