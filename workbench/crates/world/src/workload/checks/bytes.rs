@@ -14,7 +14,7 @@ use crate::record::message::read_with_sizes;
 use crate::record::partitions::PartitionRecord;
 use crate::text::{ID, counted, cut};
 use crate::time::Time;
-use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, not_shown};
+use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, abridged};
 
 const MAX_TYPES: usize = 3;
 
@@ -93,11 +93,10 @@ impl Reason for TooManyBytes {
         let at = types.first().map_or(Time::ZERO, |(_, sizes)| sizes.largest.1);
         let total = by_type.values().map(|sizes| sizes.bytes).sum::<u64>().max(1);
         let mut paragraph = Paragraph::new(heading, at);
-        for (name, sizes) in types.into_iter().take(MAX_TYPES) {
-            paragraph.line(format!("{}: {}", cut(name, ID), sizes.in_words(total)));
-        }
-        let others = by_type.len().saturating_sub(MAX_TYPES);
-        paragraph.lines.extend(not_shown(others, "more message type"));
+        let lines = types
+            .into_iter()
+            .map(|(name, sizes)| format!("{}: {}", cut(name, ID), sizes.in_words(total)));
+        paragraph.lines = abridged(lines, MAX_TYPES, "more message type");
         paragraph
     }
 

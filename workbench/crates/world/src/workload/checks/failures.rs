@@ -20,7 +20,7 @@ use crate::record::partitions::PartitionRecord;
 use crate::record::queues::describe_wait;
 use crate::text::{ID, cut};
 use crate::time::Time;
-use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, not_shown};
+use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, abridged, not_shown};
 
 /// How many characters of a request, or of its error, are shown.
 const MAX_CHARS: usize = 100;
@@ -278,8 +278,8 @@ impl Reason for FailedRequest {
             paragraph.line(format!("not delivered: {}", most_frequent(&self.undelivered, ID)));
         }
         paragraph.line(format!("it failed at {failed}: {failure}"));
-        paragraph.lines.extend(outages.iter().take(MAX_OUTAGES).map(Outage::in_words));
-        paragraph.lines.extend(not_shown(outages.len().saturating_sub(MAX_OUTAGES), "more outage"));
+        let outages = outages.iter().map(Outage::in_words);
+        paragraph.lines.extend(abridged(outages, MAX_OUTAGES, "more outage"));
         paragraph.lines.extend(not_shown(self.others, "later failure"));
         paragraph
     }

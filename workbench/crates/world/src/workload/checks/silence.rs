@@ -10,7 +10,7 @@ use crate::record::history::{Event, Failure, History};
 use crate::record::partitions::PartitionRecord;
 use crate::text::listed;
 use crate::time::Time;
-use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, not_shown};
+use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, abridged};
 
 const MAX_SHOWN: usize = 3;
 
@@ -96,16 +96,13 @@ impl Reason for Silence {
         let start = self.silent_nodes.iter().map(|silent| silent.since).min().unwrap_or_default();
         let mut paragraph =
             Paragraph::new(format!("How {names} stopped completing operations"), start);
-        for SilentNode { node, since, timeouts, last_request, last_sent } in
-            self.silent_nodes.iter().take(MAX_SHOWN)
-        {
-            paragraph.line(format!(
+        let describe = |silent: &SilentNode| {
+            let SilentNode { node, since, timeouts, last_request, last_sent } = silent;
+            format!(
                 "from {since} on, all {timeouts} operations at {node} timed out; the last was the {last_request} at {last_sent}"
-            ));
-        }
-        paragraph
-            .lines
-            .extend(not_shown(self.silent_nodes.len().saturating_sub(MAX_SHOWN), "more node"));
+            )
+        };
+        paragraph.lines = abridged(self.silent_nodes.iter().map(describe), MAX_SHOWN, "more node");
         paragraph
     }
 

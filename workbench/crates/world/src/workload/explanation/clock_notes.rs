@@ -1,6 +1,6 @@
 //! Adds notes about wrong wall clocks to an explanation.
 
-use super::{Annotated, Explanation, Reason, not_shown};
+use super::{Annotated, Explanation, Reason, abridged};
 use crate::compact::SortCompact;
 use crate::record::clocks::{ClockChange, clock_changes, were_unread};
 use crate::record::history::History;
@@ -28,10 +28,8 @@ fn notes(reason: &dyn Reason, changes: &[ClockChange]) -> Vec<String> {
     // Keep only each node's last operation.
     suspects.sort_compact_by(|one, other| one.0.cmp(&other.0).then(other.1.cmp(&one.1)));
     suspects.dedup_by(|(one, _), (other, _)| one == other);
-    let mut lines = suspects.iter().filter_map(|(node, to)| describe(changes, node, from, *to));
-    let mut shown: Vec<String> = lines.by_ref().take(MAX_NODES).collect();
-    shown.extend(not_shown(lines.count(), "more wrong clock"));
-    shown
+    let lines = suspects.iter().filter_map(|(node, to)| describe(changes, node, from, *to));
+    abridged(lines, MAX_NODES, "more wrong clock")
 }
 
 /// Describes the last backward jump of the node's clock between `from` and `to`. If there was no such jump, describes

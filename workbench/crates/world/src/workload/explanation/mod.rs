@@ -386,6 +386,17 @@ pub(crate) fn not_shown(count: usize, noun: &str) -> Option<String> {
     (count > 0).then(|| format!("not shown: {}", counted(count, noun)))
 }
 
+/// The first `max` lines, followed by a count of the others, if there are any.
+pub(crate) fn abridged(
+    mut lines: impl Iterator<Item = String>,
+    max: usize,
+    noun: &str,
+) -> Vec<String> {
+    let mut shown: Vec<String> = lines.by_ref().take(max).collect();
+    shown.extend(not_shown(lines.count(), noun));
+    shown
+}
+
 /// Moves the first item of each kind to the front, so that one kind of violation can't crowd out the others.
 pub(crate) fn one_of_each_first<T>(items: Vec<T>, kind: impl Fn(&T) -> &'static str) -> Vec<T> {
     let mut seen = IndexSet::default();

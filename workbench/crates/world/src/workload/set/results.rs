@@ -16,12 +16,15 @@ use crate::names::NodeNames;
 use crate::record::history::{Event, History};
 use crate::record::jepsen::{operation, value};
 use crate::text::{ID, counted, cut, listed};
-use crate::workload::explanation::not_shown;
+use crate::workload::explanation::abridged;
 use crate::workload::{Explanation, Tile, WorkloadResults};
 
 /// The keys of a quantile map: [`crate::checker::QUANTILE_POINTS`] as Maelstrom writes them.
 const QUANTILE_KEYS: [Edn; 5] =
     [Edn::Int(0), Edn::Float(0.5), Edn::Float(0.95), Edn::Float(0.99), Edn::Int(1)];
+
+/// A large cluster would otherwise fill the screen with a row for each node.
+const MAX_ROWS: usize = 10;
 
 /// Printed below a finding that would be tolerated without `--strict`.
 const IS_INVALID: &str = "and that makes the run invalid (--strict)";
@@ -170,16 +173,15 @@ impl CheckedValues {
         });
         let is_lost = set_full.verdict == Verdict::Invalid;
         let unread = unread.iter().map(|node| format!("{node}'s final read failed"));
-        let mut rows: Vec<String> = abridged(missing, "more node")
-            .chain(self.why_fewer_are_lost())
-            .chain(abridged(unread, "more node"))
-            .collect();
+        let mut rows = abridged(missing, MAX_ROWS, "more node");
+        rows.extend(self.why_fewer_are_lost());
+        rows.extend(abridged(unread, MAX_ROWS, "more node"));
         if !is_lost && !rows.is_empty() {
             let so =
                 if *had_outages { Some(HAS_NOT_RECOVERED) } else { strict.then_some(IS_INVALID) };
             rows.extend(so.map(str::to_owned));
         }
-        labelled("Incomplete", rows.into_iter())
+        labelled("Incomplete", rows)
     }
 
     fn why_fewer_are_lost(&self) -> Option<String> {
@@ -215,26 +217,17 @@ impl CheckedValues {
                 )
             })
         });
-        let so = self.values.strict && self.values.has_made_up_values();
-        labelled(
-            "Odd reads",
-            abridged(remarks, "more line").chain(so.then(|| IS_INVALID.to_owned())),
-        )
+        let mut rows = abridged(remarks, MAX_ROWS, "more line");
+        if self.values.strict && self.values.has_made_up_values() {
+            rows.push(IS_INVALID.to_owned());
+        }
+        labelled("Odd reads", rows)
     }
 }
 
-/// A large cluster would otherwise fill the screen with a row for each node.
-fn abridged(mut rows: impl Iterator<Item = String>, noun: &str) -> impl Iterator<Item = String> {
-    const MAX_ROWS: usize = 10;
-    let shown: Vec<String> = rows.by_ref().take(MAX_ROWS).collect();
-    shown.into_iter().chain(not_shown(rows.count(), noun))
-}
-
-fn labelled(
-    label: &'static str,
-    rows: impl Iterator<Item = String>,
-) -> Vec<(&'static str, String)> {
-    rows.enumerate().map(|(index, words)| (if index == 0 { label } else { "" }, words)).collect()
+fn labelled(label: &'static str, rows: Vec<String>) -> Vec<(&'static str, String)> {
+    let rows = rows.into_iter().enumerate();
+    rows.map(|(index, words)| (if index == 0 { label } else { "" }, words)).collect()
 }
 
 /// Formats the results of `set-full`, Jepsen's set checker. The keys are in the same order as in Maelstrom's output.
