@@ -56,17 +56,8 @@ pub fn read_with_queue_times(
     read_with_lines(nodes, journal, &mut |message, _, text| take(message, queued_at(text)))
 }
 
-/// Like [`read_messages`], but also passes the size in bytes of each original body (not of its description).
-pub(crate) fn read_with_sizes(
-    nodes: &NodeNames,
-    journal: &mut dyn BufRead,
-    take: &mut dyn FnMut(MessageRef, usize),
-) -> io::Result<()> {
-    read_with_lines(nodes, journal, &mut |message, line, _| take(message, line.body.get().len()))
-}
-
 /// Calls `take` with each message, its parsed line, and that line's text.
-pub(super) fn read_with_lines(
+pub(crate) fn read_with_lines(
     nodes: &NodeNames,
     journal: &mut dyn BufRead,
     take: &mut dyn FnMut(MessageRef, &JournalLine, &str),

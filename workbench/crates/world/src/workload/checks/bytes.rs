@@ -10,7 +10,7 @@ use crate::checker::Target;
 use crate::compact::SortCompact;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
-use crate::record::message::read_with_sizes;
+use crate::record::message::read_with_lines;
 use crate::record::partitions::PartitionRecord;
 use crate::text::{ID, counted, cut};
 use crate::time::Time;
@@ -60,9 +60,10 @@ pub fn explain(
     journal: &mut dyn BufRead,
 ) -> io::Result<TooManyBytes> {
     let mut by_type = BTreeMap::new();
-    read_with_sizes(nodes, journal, &mut |message, size| {
+    read_with_lines(nodes, journal, &mut |message, line, _| {
         if message.is_between_servers() && message.delivered().is_some() {
-            let size = size as u64;
+            // The line has the original body. `message.body` may be a description of it.
+            let size = line.body.get().len() as u64;
             let empty = Sizes { messages: 0, bytes: 0, first: size, largest: (size, message.sent) };
             let sizes = by_type.entry(message.type_name()).or_insert(empty);
             sizes.messages += 1;
