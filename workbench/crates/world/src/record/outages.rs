@@ -5,7 +5,7 @@ use serde_json::Value as Json;
 
 use crate::compact::{IndexMap, SortCompact};
 use crate::record::history::{History, Process, Value};
-use crate::text::{joined, natural_order};
+use crate::text::{distinct_names, joined};
 use crate::time::Time;
 
 /// The value of `Outage::disk` for a destroyed node. A node is destroyed after a reconfiguration removes it.
@@ -202,16 +202,9 @@ pub fn grouped(outages: &[Outage]) -> impl Iterator<Item = (&Outage, String)> {
     let span = |outage: &Outage| (outage.state(), outage.from, outage.until);
     let groups = outages.chunk_by(move |one, other| span(one) == span(other));
     groups.map(|group| {
-        let nodes = distinct(group.iter().map(|outage| outage.node.as_str()));
+        let nodes = distinct_names(group.iter().map(|outage| outage.node.as_str()));
         (&group[0], joined(nodes.into_iter(), "and"))
     })
-}
-
-fn distinct<'a>(nodes: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
-    let mut nodes: Vec<&str> = nodes.collect();
-    nodes.sort_compact_by_key(|node| natural_order(node));
-    nodes.dedup();
-    nodes
 }
 
 /// Describes the start and the end of each outage, in time order: `n0 and n2 are killed`.
@@ -229,7 +222,7 @@ pub fn changes(outages: &[Outage]) -> Vec<(Time, String)> {
     let groups = changes.chunk_by(|one, other| (one.0, one.1) == (other.0, other.1));
     let sentences = groups.map(|group| {
         let (time, done, _) = group[0];
-        let nodes = distinct(group.iter().map(|(.., node)| *node));
+        let nodes = distinct_names(group.iter().map(|(.., node)| *node));
         let are = if nodes.len() == 1 { "is" } else { "are" };
         (time, format!("{} {are} {done}", joined(nodes.into_iter(), "and")))
     });

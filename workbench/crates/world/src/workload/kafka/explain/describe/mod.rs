@@ -12,11 +12,10 @@ use serde_json::value::RawValue;
 
 use super::overwrite::Overwrite;
 use super::{Answered, BrokenLog, LogAnswer};
-use crate::compact::SortCompact;
 use crate::json::value::JsonValue;
 use crate::record::history::Value;
 use crate::record::partitions::PartitionRecord;
-use crate::text::{ID, cut, joined, natural_order};
+use crate::text::{ID, cut, distinct_names, joined};
 use crate::time::Time;
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::kafka::check::anomaly::noun;
@@ -194,9 +193,7 @@ fn is_quoted(returned: &LogMessage, sent: &LogMessage) -> bool {
 
 fn shared_offset(answers: &[LogAnswer]) -> Vec<String> {
     let is_given = answers.iter().all(|answer| answer.answer == Answered::Acknowledged);
-    let mut nodes: Vec<&str> = answers.iter().map(|answer| answer.node.as_str()).collect();
-    nodes.sort_compact_by_key(|node| natural_order(node));
-    nodes.dedup();
+    let nodes = distinct_names(answers.iter().map(|answer| answer.node.as_str()));
     let mut lines: Vec<String> = answers.iter().map(LogAnswer::in_words).collect();
     if is_given && nodes.len() > 1 {
         lines.insert(
