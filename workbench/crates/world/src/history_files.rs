@@ -86,7 +86,7 @@ struct EventLine<'a> {
     f: &'static str,
     #[serde(serialize_with = "serialize_value", skip_serializing_if = "EventLine::has_none")]
     value: &'a Value,
-    #[serde(rename = "never-broadcast", skip_serializing_if = "is_zero")]
+    #[serde(rename = "never-broadcast", skip_serializing_if = "crate::json::is_zero")]
     never_broadcast: usize,
     #[serde(skip_serializing_if = "Option::is_none")]
     node: Option<&'a str>,
@@ -130,10 +130,6 @@ fn error_and_kind(failure: &Failure) -> Json {
         parts.push(kind.as_str().into());
     }
     error
-}
-
-fn is_zero(count: &usize) -> bool {
-    *count == 0
 }
 
 fn serialize_value<S: Serializer>(value: &Value, serializer: S) -> Result<S::Ok, S::Error> {

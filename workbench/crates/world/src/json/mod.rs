@@ -10,3 +10,8 @@ pub mod fields;
 pub mod file;
 pub(crate) mod tokens;
 pub mod value;
+
+/// For serde's `skip_serializing_if`.
+pub(crate) fn is_zero(count: &usize) -> bool {
+    *count == 0
+}

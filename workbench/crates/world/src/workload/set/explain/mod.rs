@@ -91,7 +91,7 @@ pub struct MissingOn {
     /// How many of these copies were delivered before the read started.
     pub delivered: usize,
     /// How many of these copies were delivered later.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "crate::json::is_zero")]
     pub late: usize,
     /// The copies, in the order in which they were sent. Only the first four and the last four are kept.
     pub copies: Vec<SentCopy>,
@@ -131,10 +131,6 @@ impl MissingOn {
         });
         delivered.chain(shown).max()
     }
-}
-
-fn is_zero(count: &usize) -> bool {
-    *count == 0
 }
 
 /// Explains the values that were lost, and the values that are missing from only some nodes.
