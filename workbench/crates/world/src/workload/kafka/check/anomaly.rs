@@ -76,6 +76,16 @@ pub enum Impossible<'a> {
     NeverSent,
 }
 
+impl<'a> Impossible<'a> {
+    /// The message's `send`, if there was one.
+    pub fn writer(self) -> Option<&'a LogOperation<'a>> {
+        match self {
+            Impossible::Failed(writer) | Impossible::NotYetSent(writer) => Some(writer),
+            Impossible::NeverSent => None,
+        }
+    }
+}
+
 /// Why one message is expected to follow another in the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Succession {
@@ -150,12 +160,7 @@ impl LogAnomaly<'_> {
                 ]
             }
             LogFault::Impossible { message, reader, why, .. } => {
-                let writer = match why {
-                    Impossible::Failed(writer) | Impossible::NotYetSent(writer) => {
-                        operation(writer)
-                    }
-                    Impossible::NeverSent => Edn::Nil,
-                };
+                let writer = why.writer().map_or(Edn::Nil, operation);
                 let reader = operation(reader);
                 vec![("value", Edn::from(*message)), ("writer", writer), ("reader", reader)]
             }

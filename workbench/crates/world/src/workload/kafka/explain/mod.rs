@@ -13,7 +13,7 @@ use serde::Serialize;
 use self::commit::BrokenCommit;
 use self::excerpt::LogExcerpt;
 use self::overwrite::Overwrite;
-use super::check::anomaly::{Impossible, LogAnomaly, LogFault, is_root, noun};
+use super::check::anomaly::{LogAnomaly, LogFault, is_root, noun};
 use super::check::known_log::KnownLog;
 use super::check::rules;
 use super::check::shown::ShownLogs;
@@ -244,12 +244,8 @@ fn answers<'a>(anomaly: &LogAnomaly<'a>, log: &KnownLog<'a>) -> Vec<Sighting<'a>
             [send(message, writer)].into_iter().chain(read).collect()
         }
         LogFault::Impossible { message, offset, reader, why } => {
-            let writer = match why {
-                Impossible::Failed(writer) | Impossible::NotYetSent(writer) => Some(*writer),
-                Impossible::NeverSent => None,
-            };
             let read = (Some(*offset), *message, *reader);
-            writer.map(|writer| send(message, writer)).into_iter().chain([read]).collect()
+            why.writer().map(|writer| send(message, writer)).into_iter().chain([read]).collect()
         }
         LogFault::Jump { from, to, operations: [one, other], .. } => {
             let skipped = log.between(from.1, to.1).iter().take(MAX_SKIPPED);
