@@ -17,6 +17,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::script::is_script;
+
 /// A change during a round is blamed on the user once the file has been quiet for this long.
 const QUIET: Duration = Duration::from_secs(2);
 
@@ -42,8 +44,6 @@ pub enum Change {
 pub struct Authors {
     /// The files that runs are assumed never to write.
     program: Vec<PathBuf>,
-    /// Whether a file looks like source code. The user saves such a file often, so it takes more evidence to ignore it.
-    is_source: fn(&Path) -> bool,
     /// The files that existed while no round was running.
     known: BTreeSet<PathBuf>,
     /// The groups of files that runs write. See [`Authors::group`].
@@ -65,21 +65,9 @@ struct Burst {
 }
 
 impl Authors {
-    pub fn new(
-        program: Vec<PathBuf>,
-        is_source: fn(&Path) -> bool,
-        known: BTreeSet<PathBuf>,
-    ) -> Authors {
+    pub fn new(program: Vec<PathBuf>, known: BTreeSet<PathBuf>) -> Authors {
         let (outputs, undecided, repeats) = Default::default();
-        Authors {
-            program,
-            is_source,
-            known,
-            outputs,
-            undecided,
-            repeats,
-            round_start: Instant::now(),
-        }
+        Authors { program, known, outputs, undecided, repeats, round_start: Instant::now() }
     }
 
     /// A run may choose a new name for each file, so new files are grouped by their folder and extension.
@@ -114,7 +102,7 @@ impl Authors {
             return self.undecided.remove(&group).map(|burst| Change::Output(burst.file));
         }
         let is_over = |burst: &&Burst| match burst.is_during_round {
-            true if (self.is_source)(&burst.file) => now - burst.last >= QUIET_SOURCE,
+            true if is_script(&burst.file) => now - burst.last >= QUIET_SOURCE,
             true => now - burst.last >= QUIET,
             false => burst.last != now,
         };
@@ -130,7 +118,8 @@ impl Authors {
     }
 
     fn is_output(&self, group: &Path, burst: &Burst) -> bool {
-        let enough_rounds = if (self.is_source)(&burst.file) { 4 } else { 2 };
+        // The user saves a script often, so it takes more evidence to ignore it.
+        let enough_rounds = if is_script(&burst.file) { 4 } else { 2 };
         burst.is_during_round
             && (burst.count >= MANY_CHANGES || self.rounds_in_a_row(group, burst) >= enough_rounds)
     }
@@ -159,7 +148,7 @@ mod tests {
         script: impl Fn(usize, usize) -> Option<String>,
     ) -> Vec<Change> {
         let known = ["node", "trace.txt", "lib.py"].map(PathBuf::from).into();
-        let mut authors = Authors::new(vec!["node".into()], |file| file.ends_with("lib.py"), known);
+        let mut authors = Authors::new(vec!["node".into()], known);
         let (mut changes, mut polls, mut restarts) = (vec![], 0, 0);
         for _ in 0..300 {
             tokio::time::advance(Duration::from_millis(100)).await;

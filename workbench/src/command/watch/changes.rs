@@ -19,6 +19,7 @@ use tokio::time::{Instant, sleep};
 use world::text::quoted;
 
 use super::authors::{Authors, Change};
+use super::script::is_script;
 use crate::challenge::challenges_file;
 use crate::command::shared::stale_program::sources;
 
@@ -31,12 +32,6 @@ const IDLE_FACTOR: u32 = 20;
 
 /// The workspace's configuration files. `Cargo.lock` is omitted, because a build writes it.
 const SETTINGS: [&str; 3] = ["Cargo.toml", ".cargo/config.toml", "rust-toolchain.toml"];
-
-/// The extensions of source files that an interpreter reads when a node starts.
-const SCRIPTS: [&str; 16] = [
-    "py", "js", "mjs", "cjs", "ts", "rb", "sh", "bash", "lua", "pl", "pm", "php", "clj", "ex",
-    "exs", "jl",
-];
 
 /// How many levels to search below a script's folder. The limit matters because that folder may be a home directory.
 const SCRIPT_DEPTH: usize = 2;
@@ -117,7 +112,7 @@ impl FileChanges {
         };
         changes.seen = changes.poll();
         let known = changes.seen.keys().map(PathBuf::from).collect();
-        changes.authors = Some(Authors::new(program, is_script, known));
+        changes.authors = Some(Authors::new(program, known));
         changes
     }
 
@@ -260,10 +255,6 @@ fn is_source(path: &Path) -> bool {
     let is_rust =
         name.ends_with(".rs") && !name.starts_with('.') && !name.starts_with("experiment-");
     is_rust || name == "Cargo.toml"
-}
-
-pub fn is_script(path: &Path) -> bool {
-    path.extension().is_some_and(|extension| SCRIPTS.iter().any(|script| extension == *script))
 }
 
 /// Whether a path is a script, or a folder to search for scripts. Excludes generated files and installed packages.

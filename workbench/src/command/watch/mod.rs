@@ -20,6 +20,7 @@ mod round_outcome;
 mod rounds;
 mod run_flags;
 mod screen;
+mod script;
 mod subject;
 mod watched_paths;
 

@@ -15,7 +15,7 @@ use world::compact::CollectCompact;
 use world::error::Error;
 use world::text::quoted;
 
-use super::changes::is_script;
+use super::script::is_script;
 use crate::command::subprocess::child;
 use crate::options::words::has;
 
