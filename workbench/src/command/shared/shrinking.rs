@@ -218,7 +218,7 @@ pub fn scenario_command(path: &Path, options: &Options, node: Option<&NodeComman
     let path = path.to_string_lossy();
     match make_scenario_command(&path, options, node) {
         Some(make) => make.to_string(),
-        None => test_command(&this_program(), &["--scenario", &path], node),
+        None => command_line("test", &["--scenario", &path], node),
     }
 }
 
@@ -228,12 +228,7 @@ pub fn shrink_scenario_command(path: &Path, options: &Options, node: &NodeComman
     if let Some(make) = make_scenario_command(&path, options, Some(node)) {
         return make.with_goal(Goal::Shrink).to_string();
     }
-    command_line(&this_program(), "shrink", &["--scenario", &path], Some(node))
-}
-
-/// The name with which this program was started.
-pub fn this_program() -> String {
-    std::env::args_os().next().map_or("workbench".into(), |name| name.display().to_string())
+    command_line("shrink", &["--scenario", &path], Some(node))
 }
 
 /// Like [`scenario_command`], but returns a make command. Returns `None` if there is no equivalent make command.
@@ -259,18 +254,11 @@ pub fn make_scenario_command(
     Some(make.with(Variable::Scenario, path))
 }
 
-/// The command line `PROGRAM test FLAGS`. If `node` is given, adds `--bin` and the node's arguments.
-pub fn test_command(program: &str, flags: &[&str], node: Option<&NodeCommand>) -> String {
-    command_line(program, "test", flags, node)
-}
-
-fn command_line(
-    program: &str,
-    command: &str,
-    flags: &[&str],
-    node: Option<&NodeCommand>,
-) -> String {
-    let mut words = vec![quoted(program), command.into()];
+/// The command line `PROGRAM COMMAND FLAGS`, with the name by which this program was started. If `node` is given, adds
+/// `--bin` and the node's arguments.
+pub fn command_line(command: &str, flags: &[&str], node: Option<&NodeCommand>) -> String {
+    let program = std::env::args_os().next().unwrap_or("workbench".into());
+    let mut words = vec![quoted(program.display()), command.into()];
     words.extend(node.map(|node| format!("--bin {}", quoted(node.file.display()))));
     words.extend(flags.iter().map(quoted));
     if let Some(node) = node.filter(|node| !node.arguments.is_empty()) {

@@ -12,7 +12,7 @@ use super::changes::FileChanges;
 use super::program::WatchedProgram;
 use crate::assessment::Tester;
 use crate::command::shared::shrinking::{
-    make_scenario_command, shrink_scenario_command, test_command, this_program,
+    command_line, make_scenario_command, shrink_scenario_command,
 };
 use crate::command::subprocess::stage_program::{StageProgram, stage_crate};
 use crate::options::Options;
@@ -82,9 +82,7 @@ impl WatchSubject {
     pub fn test_command(&self, flags: &[&str]) -> String {
         match self {
             WatchSubject::Stage(program) => program.test_command(flags),
-            WatchSubject::Program(program) => {
-                test_command(&this_program(), flags, Some(&program.node))
-            }
+            WatchSubject::Program(program) => command_line("test", flags, Some(&program.node)),
         }
     }
 
