@@ -43,24 +43,12 @@ pub async fn run(command: &mut Command) -> Result<Finished, Error> {
 /// Like [`run`], and writes `input` to the program's stdin.
 pub async fn run_with_input(command: &mut Command, input: &[u8]) -> Result<Finished, Error> {
     let mut stdout = String::new();
-    let keep = |line: &str| stdout.extend([line, "\n"]);
-    let finished = run_observed(command, input, keep, |_| {}, pending()).await?;
-    Ok(Finished { stdout, ..finished })
-}
-
-/// Like [`run_with_input`], but passes each line to `on_stdout` or `on_stderr`. Sends SIGINT when `interrupt` completes.
-pub async fn run_observed(
-    command: &mut Command,
-    input: &[u8],
-    mut on_stdout: impl FnMut(&str),
-    mut on_stderr: impl FnMut(&str),
-    interrupt: impl Future<Output = ()>,
-) -> Result<Finished, Error> {
-    let mut on_stdout = |line: &str| {
-        on_stdout(line);
+    let mut keep = |line: &str| {
+        stdout.extend([line, "\n"]);
         ControlFlow::Continue(())
     };
-    communicate(command, input, &mut on_stdout, &mut on_stderr, pin!(interrupt)).await
+    let finished = run_observed(command, input, &mut keep, &mut |_| {}, pin!(pending())).await?;
+    Ok(Finished { stdout, ..finished })
 }
 
 /// Like [`run`], and passes each line of stdout to `each`. If `each` returns `Break`, the program is killed.
@@ -68,10 +56,12 @@ pub async fn run_by_line(
     command: &mut Command,
     mut each: impl FnMut(&str) -> ControlFlow<()>,
 ) -> Result<Finished, Error> {
-    communicate(command, &[], &mut each, &mut |_| {}, pin!(pending())).await
+    run_observed(command, &[], &mut each, &mut |_| {}, pin!(pending())).await
 }
 
-async fn communicate(
+/// Like [`run_with_input`], but passes each line to `on_stdout` or `on_stderr`. Kills the program if `on_stdout` returns
+/// `Break`, and sends SIGINT when `interrupt` completes.
+pub async fn run_observed(
     command: &mut Command,
     input: &[u8],
     on_stdout: &mut dyn FnMut(&str) -> ControlFlow<()>,

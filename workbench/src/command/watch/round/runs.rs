@@ -2,8 +2,9 @@
 
 use std::fs;
 use std::future::ready;
+use std::ops::ControlFlow;
 use std::path::PathBuf;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 
 use tokio::sync::mpsc::unbounded_channel;
 use world::error::Error;
@@ -80,19 +81,20 @@ impl<O: Observer> Round<'_, O> {
         updates::request(&mut command);
 
         let (sender, mut received) = unbounded_channel();
-        let forward = move |line: &str| {
+        let mut forward = move |line: &str| {
             if let Some(update) = Update::read(line) {
                 let _ = sender.send(update);
             }
+            ControlFlow::Continue(())
         };
-        let show = |line: &str| {
+        let mut show = |line: &str| {
             if let Some(doing) = status_message(line) {
                 self.observer.doing(doing);
             }
         };
         let exit = Box::pin(async move {
-            child::run_observed(&mut command, &[], forward, show, self.interruption.requested())
-                .await
+            let interrupt = pin!(self.interruption.requested());
+            child::run_observed(&mut command, &[], &mut forward, &mut show, interrupt).await
         });
 
         let mut rerun = SeedRerun {
