@@ -121,7 +121,8 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         let Some(stage) = self.requirements.subject.stage() else { return };
         let command = match failure {
             Failure::Unfinished { command, .. } => command.clone(),
-            _ => self.explain_command(failure),
+            Failure::Run(run) => Some(self.reproduce_run(run)),
+            _ => None,
         };
         match command {
             Some(command) => latest_failure::remember(&command),
@@ -311,12 +312,6 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
             options = options.for_processes();
         }
         notes_on_seed(&options, outcome).iter().map(|note| wrap("", "", note)).collect()
-    }
-
-    /// The command that explains a failure, if it happened in a single run.
-    pub fn explain_command(&self, failure: &Failure) -> Option<String> {
-        let Failure::Run(run) = failure else { return None };
-        Some(self.reproduce_run(run))
     }
 
     /// The warnings about a sweep in which no run has failed.

@@ -229,12 +229,12 @@ impl<'a> CourseTable<'a> {
         let seeds = self.arguments.seeds.unwrap_or_else(|| default_seeds(&requirements.flags));
         let progress = &StageStatus { stage, line: &self.status };
         let assessor = Assessor { requirements, seeds, tester, progress };
-        Ok(match assessor.assess().await?.result {
+        Ok(match &assessor.assess().await?.result {
             Ok(rule_tests) if requirements.are_whole() => StageResult {
                 words: format!(
                     "meets it{}{}",
                     requirements.describe_waiver(),
-                    summary_of(&rule_tests)
+                    summary_of(rule_tests)
                 ),
                 is_met: true,
                 advice: String::new(),
@@ -244,15 +244,14 @@ impl<'a> CourseTable<'a> {
                 is_met: false,
                 advice: requirements.advice(),
             },
-            Err(failure) => {
-                let command = assessor.explain_command(&failure).unwrap_or(test);
-                let mut result = StageResult::failed(&describe(&failure), &command);
-                if let Failure::Run(run) = &failure {
-                    result.advice += &runaway_advice(&run.outcome, &command);
-                    result.advice += &assessor.notes(run);
-                }
+            Err(failure @ Failure::Run(run)) => {
+                let command = assessor.reproduce_run(run);
+                let mut result = StageResult::failed(&describe(failure), &command);
+                result.advice += &runaway_advice(&run.outcome, &command);
+                result.advice += &assessor.notes(run);
                 result
             }
+            Err(failure) => StageResult::failed(&describe(failure), &test),
         })
     }
 
