@@ -16,9 +16,9 @@ mod diagnosis;
 mod failure;
 mod in_process;
 mod requirements;
-mod swept;
 
 use std::ops::{ControlFlow, Range};
+use std::time::Duration;
 
 use runner::system::fatal_seed;
 use tokio::time::Instant;
@@ -30,12 +30,12 @@ pub use self::diagnosis::Diagnosis;
 use self::failure::MissedCheckpoint;
 pub use self::failure::{Failure, FirstFailure};
 pub use self::requirements::{Assessed, Assignment, Requirements, default_seeds};
-pub use self::swept::Swept;
 use crate::checkpoint::{self, Checkpoint};
 use crate::options::Options;
 use crate::options::words::without_flags;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::stricter::notes_on_seed;
+use crate::output::tally::Tally;
 use crate::simulation::warnings::runaway_advice;
 
 /// Why Maelstrom may pass a server that misses a checkpoint.
@@ -88,6 +88,15 @@ pub struct Assessment {
     /// After a pass, the output of the rule tests, which is empty if there are none.
     pub result: Result<String, Failure>,
     pub swept: Swept,
+}
+
+/// The runs of an assessment's sweep, which stops at the first failure.
+#[derive(Debug, Default)]
+pub struct Swept {
+    pub tally: Tally,
+    /// Lines about what the server does that a simulation may not test, such as reading the wall clock.
+    pub warnings: String,
+    pub took: Duration,
 }
 
 pub struct Assessor<'a, C, P> {
