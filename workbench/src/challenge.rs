@@ -42,7 +42,7 @@ impl Catalogue {
     }
 
     pub(crate) fn course(&self) -> Result<Course<'_>, Error> {
-        read_course(&self.0)
+        Course::read(&self.0).map_err(from_make)
     }
 
     /// The challenge that `name` extends with `$(…)`, directly or not. That is `name` itself if it spells out its flags.
@@ -157,15 +157,6 @@ pub fn set_challenge(root: &Path, stage: &str, challenge: &str) -> Result<bool, 
     workspace::set_challenge(root, stage, challenge).map_err(from_make)
 }
 
-/// Reads the workspace in the current folder.
-pub(crate) fn read_workspace() -> Result<Workspace, Error> {
-    Workspace::read(Path::new("")).map_err(from_make)
-}
-
-pub(crate) fn read_course(workspace: &Workspace) -> Result<Course<'_>, Error> {
-    Course::read(workspace).map_err(from_make)
-}
-
 /// Reads the challenges of the workspace in `root`: see [`Workspace::read`] and [`Workspace::challenges`].
 pub fn read_challenges(root: &Path) -> Result<Vec<Challenge>, Error> {
     with_workspace(root, Workspace::challenges)
@@ -188,7 +179,7 @@ pub(crate) fn with_workspace<T>(
     Workspace::read(root).and_then(|workspace| action(&workspace)).map_err(from_make)
 }
 
-fn from_make(error: MakeError) -> Error {
+pub(crate) fn from_make(error: MakeError) -> Error {
     match error {
         MakeError::System { doing, source } => Error::System { doing, source },
         other => Error::Asked(other.to_string()),

@@ -3,7 +3,7 @@
 //! Each step gets one row. The stages that face its challenge are assessed until one of them meets it. Results aren't
 //! cached, so they always reflect the current code.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use runner::console::{Terminal, print};
@@ -19,7 +19,7 @@ use super::shared::status_line::StatusLine;
 use super::subprocess::runtime::until_ctrl_c;
 use super::subprocess::stage_program::{EXAMPLES, StageProgram, stage_crate};
 use crate::assessment::{Assessed, Assessor, Assignment, Failure, default_seeds};
-use crate::challenge::{read_course, read_workspace};
+use crate::challenge::from_make;
 use crate::simulation::warnings::runaway_advice;
 
 const MAX_REASON_CHARS: usize = 60;
@@ -45,8 +45,8 @@ impl ProgressArguments {
     ///
     /// Fails if a program cannot be started.
     pub fn run(&self) -> Result<u8, Error> {
-        let workspace = &read_workspace()?;
-        let course = &read_course(workspace)?;
+        let workspace = &Workspace::read(Path::new("")).map_err(from_make)?;
+        let course = &Course::read(workspace).map_err(from_make)?;
         let mut table = CourseTable::new(self, workspace, course);
         let ended = until_ctrl_c(table.print_rows());
 
