@@ -14,6 +14,7 @@ use world::record::outages::{OutageKind, grouped};
 use world::text::wrap_to;
 use world::time::Time;
 
+use super::Plot;
 use super::marks::{Mark, colour};
 use crate::output::run_info::RunInfo;
 use crate::report::ticks::{Tick, ticks_between};
@@ -173,7 +174,7 @@ impl ValueFormatter<f64> for Axis {
 }
 
 impl Frame<'_> {
-    pub fn draw(&self) -> io::Result<String> {
+    pub fn draw(&self, file: &'static str) -> io::Result<Plot> {
         let head = self.head();
         let height = head.height as u32 + HEIGHT;
         let mut svg = String::new();
@@ -182,7 +183,7 @@ impl Frame<'_> {
             self.draw_on(&root, &head).map_err(io::Error::other)?;
             root.present().map_err(io::Error::other)?;
         }
-        Ok(self.decorated(&svg, height))
+        Ok(Plot { file, label: self.title, svg: self.decorated(&svg, height) })
     }
 
     fn draw_on(&self, root: &DrawingArea<SVGBackend, Shift>, head: &Head) -> Drawn {

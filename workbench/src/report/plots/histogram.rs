@@ -71,7 +71,7 @@ pub fn plot(histogram: &Histogram) -> io::Result<Option<Plot>> {
         legend: legend.map(|(mark, word, count)| (mark, format!("{word}: {count}"))).collect(),
         content,
     };
-    Ok(Some(Plot { file, label: title, svg: frame.draw()? }))
+    frame.draw(file).map(Some)
 }
 
 #[cfg(test)]

@@ -68,7 +68,7 @@ pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
         legend,
         content,
     };
-    Ok(Plot { file: "latency.svg", svg: frame.draw()?, label: frame.title })
+    frame.draw("latency.svg")
 }
 
 const OUTCOMES: [&str; 3] = ["ok", "fail", "info"];

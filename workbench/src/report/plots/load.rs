@@ -79,8 +79,5 @@ pub fn plots(info: &RunInfo, capacity: u32, healed: Time, mut load: Load) -> io:
     let series =
         vec![(NEW, "new", new), (REPEATED, "repeated requests and their replies", repeated)];
     let work = frame("New and repeated messages", note.to_owned(), "messages per second", series);
-    Ok([
-        Plot { file: "queues.svg", svg: queues.draw()?, label: queues.title },
-        Plot { file: "work.svg", svg: work.draw()?, label: work.title },
-    ])
+    Ok([queues.draw("queues.svg")?, work.draw("work.svg")?])
 }

@@ -55,5 +55,5 @@ pub fn plot(info: &RunInfo, traffic: &Traffic) -> io::Result<Plot> {
         legend,
         content,
     };
-    Ok(Plot { file: "messages-per-second.svg", svg: frame.draw()?, label: frame.title })
+    frame.draw("messages-per-second.svg")
 }

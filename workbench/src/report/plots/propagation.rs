@@ -72,5 +72,5 @@ pub fn plot(info: &RunInfo, propagation: &Propagation) -> io::Result<Plot> {
         legend,
         content,
     };
-    Ok(Plot { file: "spread.svg", svg: frame.draw()?, label: frame.title })
+    frame.draw("spread.svg")
 }

@@ -60,7 +60,7 @@ pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
         legend,
         content,
     };
-    Ok(Plot { file: "latency-quantiles.svg", svg: frame.draw()?, label: frame.title })
+    frame.draw("latency-quantiles.svg")
 }
 
 /// Moves the points of `line` into `content`. The next point starts a new line, so an empty interval leaves a gap.
