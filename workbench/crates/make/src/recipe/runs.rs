@@ -87,9 +87,8 @@ fn simulation(make: &Context, stage: &str, profile: Profile) -> Result<PathBuf, 
 
 /// Builds only the workbench, because `workbench watch` builds the stage itself after every save.
 pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
-    let (asked, stage, challenge) = (make.asked, make.stage()?, make.challenge()?);
-    make.challenge_flags()?;
-    custom_workload::require_in(make, stage, BORROW_OR_COPY)?;
+    let stage = check_assessment(make)?;
+    let (asked, challenge) = (make.asked, make.challenge()?);
     let (mut command, folder) = make.workbench_for_simulations()?;
     command
         .args(["watch", stage, "--challenge", challenge])
@@ -124,7 +123,7 @@ pub(super) fn assess(make: &Context) -> Result<Command, MakeError> {
     Ok(command)
 }
 
-/// Fails if `make test` can't assess the stage in `MODULE=`. Returns that stage.
+/// Fails if `make test` or `make watch` can't assess the stage in `MODULE=`. Returns that stage.
 pub(super) fn check_assessment<'a>(make: &'a Context) -> Result<&'a str, MakeError> {
     let stage = make.stage()?;
     make.challenge_flags()?;
