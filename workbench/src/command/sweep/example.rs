@@ -88,18 +88,17 @@ impl<'a> SweepExample<'a> {
         options: &'a Options,
         sweep: &'a Store,
     ) -> SweepExample<'a> {
-        let (failure, whole_run, shrinking, rows) = (None, None, None, None);
         SweepExample {
             nodes,
             node,
             options,
             sweep,
-            failure,
-            whole_run,
-            shrinking,
+            failure: None,
             crash: None,
+            whole_run: None,
+            shrinking: None,
             unfinished: None,
-            rows,
+            rows: None,
         }
     }
 
