@@ -14,9 +14,10 @@ use crate::system::LoggedProblem;
 const NO_REPLY: &str = "did not answer with ";
 const KILLED: &str = "was killed by signal ";
 const EXITED: &str = "exited with status ";
-const ENDED: &str = "ended by itself";
+/// Describes the end of a simulated node.
+pub(crate) const ENDED: &str = "ended by itself";
 const INTO_THE_RUN: &str = " into the run";
-const DURING_SET_UP: &str = "during set-up";
+pub(crate) const DURING_SET_UP: &str = "during set-up";
 const HAPPENED: &str = "This happened ";
 const AT_NODE: &str = ", at ";
 
@@ -41,11 +42,6 @@ pub(crate) fn killed_by(signal: i32) -> String {
 
 pub(crate) fn exited_with(status: i32) -> String {
     format!("{EXITED}{status}")
-}
-
-/// Describes the end of a simulated node.
-pub(crate) fn ended() -> String {
-    ENDED.to_owned()
 }
 
 /// The last line in the log of a simulated node whose process has ended by itself.
@@ -143,10 +139,6 @@ pub(crate) fn into_the_run(at: Time) -> String {
     format!("{at}{INTO_THE_RUN}")
 }
 
-pub(crate) fn during_set_up() -> String {
-    DURING_SET_UP.to_owned()
-}
-
 /// The sentence that says `when` a runaway happened, and at which node.
 pub(crate) fn happened(when: &str, node: Option<&str>) -> String {
     match node {
@@ -207,12 +199,14 @@ mod tests {
         let error = |when: &str, node| format!("stuck\n\n{} Look, at once.", happened(when, node));
         assert_eq!(moment_of(&error(&into_the_run(at), Some("n1"))), Some(("n1", at)));
         assert_eq!(moment_of(&error(&into_the_run(at), None)), None);
-        assert_eq!(moment_of(&error(&during_set_up(), Some("n1"))), None);
+        assert_eq!(moment_of(&error(DURING_SET_UP, Some("n1"))), None);
     }
 
     #[test]
     fn the_summary_of_a_failure_omits_its_time_and_its_details() {
-        for when in [during_set_up(), into_the_run(Time::ZERO + Duration::from_millis(3200))] {
+        for when in
+            [DURING_SET_UP.to_owned(), into_the_run(Time::ZERO + Duration::from_millis(3200))]
+        {
             let what = format!("{}, {when}\n\nIts input: …", exited_with(3));
             assert_eq!(summary(&what), "exited with status 3");
             assert!(has_ended(&what));

@@ -275,7 +275,7 @@ impl Vitals {
     pub fn when(&self) -> Option<String> {
         match *self.phase.lock() {
             Timing::Untimed => None,
-            Timing::SetUp => Some(failure::during_set_up()),
+            Timing::SetUp => Some(failure::DURING_SET_UP.to_owned()),
             Timing::Started(origin) => {
                 let elapsed = Duration::from_millis(self.clock.get() - origin);
                 Some(failure::into_the_run(Time::ZERO + elapsed))

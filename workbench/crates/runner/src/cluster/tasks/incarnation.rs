@@ -82,7 +82,7 @@ impl Drop for ExitGuard {
         let Wiring { node, unread, .. } = &self.0.wiring;
         if !self.0.is_killed() {
             self.0.log_streams();
-            unread.lock().push(NodeEvent::Ended { node: *node, how: failure::ended() });
+            unread.lock().push(NodeEvent::Ended { node: *node, how: failure::ENDED.into() });
         }
     }
 }

@@ -101,7 +101,7 @@ impl EventLoop<'_> {
     /// The current time, as in `3.200 s into the run`.
     pub(super) fn when(&self) -> String {
         match self.status.phase {
-            Phase::SetUp => failure::during_set_up(),
+            Phase::SetUp => failure::DURING_SET_UP.to_owned(),
             _ => failure::into_the_run(self.now()),
         }
     }
