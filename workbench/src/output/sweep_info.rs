@@ -41,6 +41,7 @@ pub struct SweepInfo {
     /// A phrase for each warning, such as `4 runs with invalid output`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) warnings: Vec<String>,
+    /// The seed of the failing run that the sweep uses as its example. Older sweeps did not record this seed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) example_seed: Option<u64>,
     /// Why Maelstrom may pass a node that fails with these seeds.
@@ -63,16 +64,6 @@ impl SweepInfo {
             example_seed: None,
             notes: NotesBySeed::new(),
         }
-    }
-
-    /// A phrase for each warning that the runs reported, such as `4 runs with invalid output`.
-    pub fn warnings(&self) -> &[String] {
-        &self.warnings
-    }
-
-    /// The seed of the failing run that the sweep uses as its example. Older sweeps did not record this seed.
-    pub fn example_seed(&self) -> Option<u64> {
-        self.example_seed
     }
 
     /// Reads a stored sweep's `sweep.json`. Fails if it is unreadable or malformed.

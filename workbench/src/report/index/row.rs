@@ -123,8 +123,8 @@ fn sweep(store: &Store) -> Result<IndexRow, Unreadable> {
         why: info.numbers.in_words(),
         ..IndexRow::of(VerdictSign::of_sweep(&info.numbers))
     };
-    if !info.warnings().is_empty() {
-        row.why += &format!("; warning: {}", info.warnings().join(", "));
+    if !info.warnings.is_empty() {
+        row.why += &format!("; warning: {}", info.warnings.join(", "));
     }
     row.put_sweep(&info);
     Ok(row)
