@@ -14,8 +14,9 @@
 use std::collections::BTreeSet;
 
 use world::endpoint::Endpoint;
-use world::json::fields::Fields;
 
+use super::messages::has_type;
+use crate::report::handling::field;
 use crate::report::message_window::Message;
 
 /// Which service calls to show. If the violation's keys are known, calls about unrelated keys are omitted too.
@@ -79,9 +80,7 @@ impl<'a> CallFilter<'a> {
     /// Whether a request and its reply are shown. Messages other than calls to a key-value service are always shown.
     pub fn shows(&self, request: &Message, reply: Option<&Message>) -> bool {
         let Some(key) = key(request) else { return true };
-        let is_error = |reply: &Message| {
-            Fields::read(reply.body.get()).is_ok_and(|fields| fields.is("type", "error"))
-        };
+        let is_error = |reply: &Message| has_type(reply, "error");
         (self.keys.is_empty() || self.keys.contains(key))
             && match self.detail {
                 CallDetail::All => true,
@@ -96,7 +95,7 @@ impl<'a> CallFilter<'a> {
 /// The key of a call to a key-value service, as JSON. `None` for any other message.
 pub fn key(message: &Message) -> Option<&str> {
     let Endpoint::Service(_) = message.dest else { return None };
-    Some(Fields::read(message.body.get()).ok()?.get("key")?.get())
+    field(message, "key")
 }
 
 /// Whether `txn_key` is a number in the call's `key`, or the name of a field in its body.
@@ -106,8 +105,7 @@ fn mentions(call: &Message, key: &str, txn_key: &str) -> bool {
 
 /// The value that a write or a compare-and-set asks to store.
 fn written(call: &Message) -> Option<&str> {
-    let fields = Fields::read(call.body.get()).ok()?;
-    Some(fields.get("to").or(fields.get("value"))?.get())
+    field(call, "to").or_else(|| field(call, "value"))
 }
 
 fn numbers(text: &str) -> BTreeSet<&str> {

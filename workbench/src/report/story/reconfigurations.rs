@@ -1,12 +1,12 @@
 //! The lines of a story (the list of a run's events) about changes of the cluster's members.
 
-use world::json::fields::Fields;
 use world::record::history::History;
 use world::record::membership::{self, MembershipEvent, RECONFIGURE, membership_events};
 use world::time::Time;
 
 use super::line::{Line, Rank};
-use super::messages::is_request;
+use super::messages::{has_type, is_request};
+use crate::report::handling::field;
 use crate::report::message_window::{Message, MessageWindow};
 
 /// A line for each request and each acknowledgement. An acknowledgement has the rank of its message, so that it
@@ -17,10 +17,9 @@ pub fn lines(MessageWindow { info, messages, .. }: &MessageWindow, history: &His
     let line = |((_, event), (time, text)): (_, (Time, String))| match event {
         MembershipEvent::Requested { version, .. } => {
             let request = messages.iter().find(|message| {
-                let fields = || Fields::read(message.body.get()).unwrap_or_default();
                 message.sent == time
                     && is_request(message, RECONFIGURE)
-                    && fields().text("version") == Some(&version.to_string())
+                    && field(message, "version") == Some(&version.to_string())
             });
             let asked = request.map(|request| {
                 format!("; {} is asked first", info.nodes.of_endpoint(request.dest))
@@ -41,7 +40,6 @@ pub fn acknowledgement_at(messages: &[Message], time: Time) -> Option<&Message> 
     messages.iter().find(|message| {
         message.dest.is_client()
             && message.delivered() == Some(time)
-            && Fields::read(message.body.get())
-                .is_ok_and(|fields| fields.is("type", "reconfigure_ok"))
+            && has_type(message, "reconfigure_ok")
     })
 }
