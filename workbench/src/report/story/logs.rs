@@ -78,11 +78,8 @@ pub(crate) fn choose(entries: Vec<LogEntry>, max: usize, violation: [Time; 2]) -
     ranked.sort_compact_by_key(|(index, _)| *index);
 
     let quoter = Quoter::new(ranked.iter().map(|(_, entry)| &entry.text));
-    let shortened = |(_, entry): (_, _)| {
-        let LogEntry { activity, text, repeats } = entry;
-        LogEntry { activity, text: quoter.quote(&text), repeats }
-    };
-    ranked.into_iter().map(shortened).collect()
+    let chosen = ranked.into_iter().map(|(_, entry)| entry);
+    chosen.map(|entry| LogEntry { text: quoter.quote(&entry.text), ..entry }).collect()
 }
 
 /// The entries for a story that has `room` for so many more lines. Repeats are merged.
