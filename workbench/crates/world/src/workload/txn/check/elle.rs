@@ -124,10 +124,7 @@ impl Writer<'_> {
             Access::Write(value) => *value,
         };
         let entry = kind.with([("key", self.key(before.key)), ("value", self.value(version))]);
-        let entry = match after.access {
-            Access::Write(value) => entry.with([("value'", self.value(value))]),
-            Access::Read(_) => entry,
-        };
+        let entry = entry.with(after.written().map(|value| ("value'", self.value(value))));
         let ids = [("a-mop-index", link.before), ("b-mop-index", link.after)];
         entry.with(ids.map(|(name, id)| (name, Edn::from(id.step))))
     }

@@ -119,10 +119,8 @@ impl Explainer<'_> {
 
     /// The value that `step` wrote or appended. Empty for a read.
     fn written_value(&self, step: StepId) -> String {
-        match &self.transactions.micro_operation(step).access {
-            Access::Write(value) => self.value(*value),
-            Access::Read(_) => String::new(),
-        }
+        let written = self.transactions.micro_operation(step).written();
+        written.map(|value| self.value(value)).unwrap_or_default()
     }
 
     fn is_final_value(&self, written: StepId) -> bool {
