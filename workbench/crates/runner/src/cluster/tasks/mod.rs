@@ -241,11 +241,6 @@ impl Tasks {
         std::mem::take(&mut self.stdout.lock())
     }
 
-    /// Whether all nodes run in this process, and so share the statics of their libraries.
-    pub(super) fn share_a_process(&self) -> bool {
-        !self.program.has_processes
-    }
-
     pub(super) fn separate_saves(&self) {
         self.nodes.iter().for_each(|node| node.wiring.disk.lock().separate_writes());
     }

@@ -334,17 +334,10 @@ impl Ports {
 /// An incarnation's handle on its disk.
 pub struct DiskPort(pub Arc<Ports>);
 
-impl DiskPort {
-    /// The bytes on the disk. Unlike `read`, this doesn't record that the node has loaded them.
-    pub fn contents(&self) -> Option<Vec<u8>> {
-        self.0.wiring.disk.lock().read()
-    }
-}
-
 impl Storage for DiskPort {
     fn read(&self) -> io::Result<Option<Vec<u8>>> {
         if self.0.is_killed() {
-            return Ok(self.contents());
+            return Ok(self.0.wiring.disk.lock().read());
         }
         let _entered = self.0.start_io();
         let (bytes, is_torn) = self.0.wiring.disk.lock().load();

@@ -53,7 +53,8 @@ impl EventLoop<'_> {
             .filter_map(|kill| Some((kill.until?, kill)))
             .next_back()?;
         let is_restarting = self.is_restarting(node);
-        let needs_topology = self.has_topology() && self.settings.nodes.count() > 1;
+        let needs_topology =
+            self.settings.workload.has_topology() && self.settings.nodes.count() > 1;
         let rule = if self.cluster.has_loaded_torn_write(node) {
             ""
         } else if self.reacts_to_early_message_since(node).is_some() {

@@ -98,10 +98,12 @@ impl OwnProcess {
         let Wiring { node, states, watchdog, .. } = &ports.wiring;
         let (started, mut arrived) = (Instant::now(), vec![]);
         let clocks = || system::with(|system| system.clocks.borrow().state_of(*node));
+        // Bypass `DiskPort`, which would record that the node has loaded the bytes.
+        let disk = ports.wiring.disk.lock().read();
         let startup = Startup {
             restarts,
             seed,
-            disk: DiskPort(ports.clone()).contents(),
+            disk,
             clocks: clocks(),
             is_stderr_muted: system::is_stderr_muted(),
             is_shown: states.with(|log| !log.is_closed()) == Some(true),
