@@ -164,12 +164,7 @@ impl Shrunk {
 
     /// The output of `make shrink` after a search of `seconds`: the smallest `run`'s size, timeline and scenario.
     pub fn in_words(&self, seconds: f64, run: Option<&JudgedRun>) -> String {
-        self.describe(seconds, run.map(JudgedRun::finished).as_ref())
-    }
-
-    /// Like [`Shrunk::in_words`], for a run that may have no verdict.
-    pub(crate) fn describe(&self, seconds: f64, run: Option<&FinishedRun>) -> String {
-        self.describe_with(&self.effort(seconds), run)
+        self.describe(&self.effort(seconds), run.map(JudgedRun::finished).as_ref())
     }
 
     /// Formats the cost of the search: `232 runs, 4.0 s`.
@@ -189,7 +184,8 @@ impl Shrunk {
         format!("{failure}: {from}\n  -> {}; {effort}\n{note}", case.size())
     }
 
-    fn describe_with(&self, effort: &str, run: Option<&FinishedRun>) -> String {
+    /// Like [`Shrunk::in_words`], for a run that may have no verdict.
+    pub(crate) fn describe(&self, effort: &str, run: Option<&FinishedRun>) -> String {
         let mut text = self.headline(effort);
         if self.is_whole() {
             return text;

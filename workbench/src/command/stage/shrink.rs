@@ -97,7 +97,8 @@ impl ShrinkArguments {
             // If the nodes flooded the network, omit the story, because there are far too many messages to list.
             let has_story = found.failure != FailureKind::Storm;
             let run = has_story.then(|| finish_run(program, &smallest, found.case.seed));
-            Ok((found.describe(seconds, run.and_then(Result::ok).as_ref()), smallest))
+            let run = run.and_then(Result::ok);
+            Ok((found.describe(&found.effort(seconds), run.as_ref()), smallest))
         });
         if let Err(Error::Interrupted) = described {
             stdout.print(&shrunk.headline(&shrunk.effort(seconds)))?;

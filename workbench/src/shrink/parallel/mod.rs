@@ -83,7 +83,7 @@ impl<R: CaseRun> Confirmed<R> {
         let effort = format!("{runs} in {rounds}, {seconds:.1} s\n  {reliability}");
         // If the nodes flooded the network, there are far too many messages to list.
         let run = (self.shrunk.failure != FailureKind::Storm).then(|| self.run.record());
-        self.shrunk.describe_with(&effort, run.as_ref())
+        self.shrunk.describe(&effort, run.as_ref())
     }
 }
 
