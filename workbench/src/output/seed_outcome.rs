@@ -61,10 +61,10 @@ pub struct SeedOutcome {
     /// The partitions.
     pub partitions: Vec<PartitionOutcome>,
     /// How many times a node was killed.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "world::json::is_zero")]
     pub kills: usize,
     /// How many times a node was paused.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "world::json::is_zero")]
     pub pauses: usize,
     /// How long nodes blocked the simulation's thread, in real time. Zero unless they did so for nearly the whole run.
     #[serde(skip)]
@@ -100,10 +100,6 @@ pub(crate) const SERDE_ERRORS: &str = "serde-errors";
 
 /// The finding for a valid run in which a node replied to a client that Maelstrom would have closed.
 pub(crate) const CLOSED_CLIENT: &str = "closed-client";
-
-fn is_zero(count: &usize) -> bool {
-    *count == 0
-}
 
 /// A partition, and how many values it affected.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

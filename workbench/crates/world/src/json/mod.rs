@@ -12,6 +12,7 @@ pub(crate) mod tokens;
 pub mod value;
 
 /// For serde's `skip_serializing_if`.
-pub(crate) fn is_zero(count: &usize) -> bool {
+#[doc(hidden)]
+pub fn is_zero(count: &usize) -> bool {
     *count == 0
 }
