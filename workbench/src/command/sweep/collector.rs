@@ -93,7 +93,7 @@ impl<'a, 'example> Collector<'a, 'example> {
                 Next::End => break,
             }
 
-            if self.fail_fast && self.example.failure().is_some() {
+            if self.fail_fast && self.example.failure.is_some() {
                 // With real processes, the failure may still be waiting for lower seeds to finish.
                 if self.pool.is_some() && sweep.waiting().any(SeedOutcome::has_failed) {
                     self.stop_early(sweep)?;
@@ -140,7 +140,7 @@ impl<'a, 'example> Collector<'a, 'example> {
         self.is_smallest_due |= self.example.poll(interrupt);
         if self.is_smallest_due
             && self.start.elapsed() > LONG_SWEEP
-            && let Some(rows) = self.example.rows()
+            && let Some(rows) = &self.example.rows
         {
             self.status.suspend(|| print_stderr(&format!("\n{rows}")));
             self.is_smallest_due = false;

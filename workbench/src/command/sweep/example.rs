@@ -45,7 +45,7 @@ pub(super) struct SweepExample<'a> {
     node: Option<&'a NodeCommand>,
     options: &'a Options,
     sweep: &'a Store,
-    failure: Option<SeedOutcome>,
+    pub failure: Option<SeedOutcome>,
     /// Identifies the bug, if the failure is the crash of a real process.
     crash: Option<String>,
     /// A failing run of real processes that can't be shrunk. It is kept because its seed may not reproduce the failure.
@@ -54,7 +54,7 @@ pub(super) struct SweepExample<'a> {
     /// Set while a run of real processes is being shrunk, and afterwards if the search was cut short.
     unfinished: Option<UnfinishedSearch>,
     /// The rows of the sweep's summary that describe the smallest run. Set when shrinking ends.
-    rows: Option<Rows>,
+    pub rows: Option<Rows>,
 }
 
 #[derive(Clone, Copy)]
@@ -100,10 +100,6 @@ impl<'a> SweepExample<'a> {
             unfinished: None,
             rows: None,
         }
-    }
-
-    pub fn failure(&self) -> Option<&SeedOutcome> {
-        self.failure.as_ref()
     }
 
     /// A line that suggests a `shrink` command. `None` until the sweep has shrunk a failure.
@@ -222,10 +218,6 @@ impl<'a> SweepExample<'a> {
         self.shrinking = None;
         self.end_shrinking(result, interrupt);
         true
-    }
-
-    pub fn rows(&self) -> Option<&Rows> {
-        self.rows.as_ref()
     }
 
     /// Waits until shrinking ends or Ctrl-C is pressed, and then sets the summary's [`rows`](SweepExample::rows). If no

@@ -123,13 +123,13 @@ pub(super) fn sweep(
     let mut info = SweepInfo::new(options, &seeds, tally.numbers());
     info.warnings = tally.warnings();
     info.notes = tally.notes(options);
-    info.example_seed = example.failure().map(|failure| failure.seed);
+    info.example_seed = example.failure.as_ref().map(|failure| failure.seed);
     info.write(&store)?;
     store.link_latest()?;
     stdout
         .print(&format!("\n{}", tally.verdict_rows(&info.notes, |seed| options.reproduce(seed))))?;
     example.finish(other > 0, &mut interrupt);
-    let smallest = example.rows().map(Rows::to_string).unwrap_or_default();
+    let smallest = example.rows.as_ref().map(Rows::to_string).unwrap_or_default();
     stdout.print(&(smallest + &tally.closing_rows(|seed| options.reproduce(seed))))?;
 
     let mut paths = Rows::default();
