@@ -102,10 +102,8 @@ impl<O: Observer> Round<'_, O> {
                 &format!("The run can't be shown: {}\n", rerun.why_undiagnosed().await?);
         }
         failed.advice += &runaway_advice(outcome, &command);
-        Ok(Explained {
-            failed: failed.with_run(whole(Diagnosis::of_outcome(outcome))),
-            rerun: None,
-        })
+        let failed = failed.with_run(whole(Diagnosis::of_outcome(outcome)));
+        Ok(Explained { failed, rerun: None })
     }
 
     /// Reports a failure as soon as it is found.
