@@ -298,6 +298,15 @@ fn a_list_that_ends_with_a_duplicate_is_not_explained_as_a_stale_read() {
 }
 
 #[test]
+fn the_explanation_of_a_duplicate_names_its_writer() {
+    let transactions = json!([[["append", 1, 2]], [["append", 1, 1]], [["r", 1, [2, 1, 2]]]]);
+    let (run, results) = check(TxnListAppend, transactions);
+    let explanation = results.workload.explain(&nodes(), &run.history, &mut &b""[..]).unwrap();
+    let text = explanation.in_words(&[]);
+    assert!(text.contains("appended 2 to key 1") && !text.contains("appended 1"), "{text}");
+}
+
+#[test]
 fn a_run_uses_the_same_names_as_an_imported_history() {
     for (transactions, words) in [
         (

@@ -33,8 +33,12 @@ impl Transactions {
             Evidence::Altered(transaction) => vec![*transaction],
             Evidence::Unwritten(read)
             | Evidence::Unexpected { read, .. }
-            | Evidence::Early { read, .. }
-            | Evidence::Repeated { read, .. } => vec![read.transaction],
+            | Evidence::Early { read, .. } => vec![read.transaction],
+            Evidence::Repeated { read, elements } => {
+                let writers =
+                    elements.iter().filter_map(|(element, _)| self.known.values[*element].writer);
+                without_duplicates([read.transaction].into_iter().chain(writers))
+            }
             Evidence::Collision { transactions, .. } => transactions.clone(),
             Evidence::Kept { writers, .. } => writers.to_vec(),
             Evidence::Lists { lists, .. } => without_duplicates(
