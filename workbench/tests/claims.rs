@@ -167,6 +167,16 @@ fn heartbeats_that_differ_in_a_number_are_folded_if_they_are_too_many() {
 }
 
 #[test]
+fn a_repeated_message_that_is_dropped_says_so_each_time() {
+    let scenario = "workload = 'unique-ids'\nnode-count = 3\ntime-limit = 2
+        steps = [{ at = 0, partition = 'n0 | n1 n2' },
+        { at = 0.5, node = 'n0', op = 'generate' }, { at = 1, node = 'n0', op = 'generate' }]";
+    let story = story_of(&run_scenario::<Issuer<SILENT>>(scenario));
+    assert!(story.matches("dropped by partition").count() > 1, "{story}");
+    assert!(!story.contains(", as at "), "{story}");
+}
+
+#[test]
 fn an_abridged_story_keeps_the_failing_operations() {
     let ask = |at: u32, node| {
         format!("{{ at = {}, node = '{node}', op = 'generate' }}", f64::from(at) / 100.0)
