@@ -33,6 +33,9 @@ impl Register {
         let outcome = match outcome {
             Ok(Json::Null) => Ok(Value::None),
             Ok(read) => Ok(Value::Json(json!([0, read]))),
+            Err(Kind::Fail) => {
+                Err((Kind::Fail, Failure::Reply { code: json!(11), text: "try again".into() }))
+            }
             Err(kind) => Err((kind, Failure::Timeout)),
         };
         self.history.complete(operation, self.now, outcome);
