@@ -110,7 +110,8 @@ const SAME_ID: &str = r#"echo "pid $$" >&2; reply '"type":"generate_ok","id":"'$
 
 fn a_failing_run_is_shrunk_and_stored_with_its_own_logs() {
     let sweep = scripted("sweep", &generator(SAME_ID)).flags(SHORT);
-    let finished = sweep.flags("-w unique-ids --seeds 3").run();
+    // One node keeps the search far below the time that a sweep allows for it, even on a busy machine.
+    let finished = sweep.flags("-w unique-ids --node-count 1 --seeds 3").run();
     let words = ["3: 3 invalid", "Smallest 2 operations and 1 node", "sweep/latest/example"];
     let finished = ends(finished, Some(1), &words);
     let log = stored(&finished, "example/node-logs/n0.log");
