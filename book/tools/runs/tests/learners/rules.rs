@@ -11,6 +11,7 @@ use super::registers::Twist::{LastReplyWins, Paxos, PromisesNotSaved, Retries};
 use super::{multi_paxos, raft, registers};
 
 const FIGURE_8: &str = "a_majority_does_not_commit_an_entry_from_an_earlier_term";
+const RARE_HEARTBEATS: &str = "a_heartbeat_arrives_before_the_timer_expires";
 const RESTARTED_VOTER: &str = "a_restarted_voter_elects_no_second_leader";
 
 /// Correct designs, each with the last challenge that it meets.
@@ -70,7 +71,7 @@ fn a_bug_breaks_the_rule_that_forbids_it() {
     for (subject, name) in [
         (registers(&[Paxos, PromisesNotSaved]), "a_promise_holds_even_after_a_restart"),
         (raft(&[NoHeartbeats]), "a_leader_keeps_sending_heartbeats"),
-        (raft(&[Timers(1_500, 500)]), "a_heartbeat_arrives_before_the_timer_expires"),
+        (raft(&[Timers(1_500, 500)]), RARE_HEARTBEATS),
         (raft(&[VoteNotSaved]), RESTARTED_VOTER),
         (raft(&[PreVote, VoteNotSaved]), RESTARTED_VOTER),
         (raft(&[Lease, VoteNotSaved]), RESTARTED_VOTER),
@@ -128,6 +129,14 @@ fn a_test_that_cannot_reach_its_situation_does_not_pass() {
     let rules = rules_of("raft-log");
     let rule = rules.iter().find(|rule| rule.name == FIGURE_8).expect(FIGURE_8);
     let outcome = rule.test(&raft(&[EmptyEntryPerTerm, Figure8]));
+    assert!(matches!(outcome, Outcome::NotTested(_)), "{outcome:?}");
+}
+
+#[test]
+fn a_timer_that_is_never_reset_is_not_blamed_on_rare_heartbeats() {
+    let rules = rules_of("raft-election");
+    let rule = rules.iter().find(|rule| rule.name == RARE_HEARTBEATS).expect(RARE_HEARTBEATS);
+    let outcome = rule.test(&raft(&[HeartbeatKeepsTimer]));
     assert!(matches!(outcome, Outcome::NotTested(_)), "{outcome:?}");
 }
 

@@ -40,6 +40,7 @@ pub enum Twist {
     IgnoresPreviousTerm,
     TruncatesAtEveryAppend,
     HeartbeatAlwaysMatches,
+    HeartbeatKeepsTimer,
     LongerLogWins,
     Figure8,
     LogNotSaved,

@@ -252,7 +252,9 @@ impl Replica {
     fn follow(&mut self, leader: &str) {
         self.step_down();
         (self.leader, self.last_heartbeat) = (Some(leader.to_owned()), Instant::now());
-        self.postpone_election();
+        if !self.twists.has(HeartbeatKeepsTimer) {
+            self.postpone_election();
+        }
     }
 
     pub fn receive(&mut self, peer: &str, term: u64, message: Message) {
