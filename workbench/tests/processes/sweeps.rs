@@ -16,6 +16,7 @@ use crate::simulated::{RUN_AS_SIMULATION, simulation};
 crate::tests![
     correct_nodes_pass_every_seed_while_other_runs_kill_their_nodes,
     a_failing_run_is_shrunk_and_stored_with_its_own_logs,
+    shrinking_removes_a_node_that_the_failure_does_not_need,
     the_first_failure_is_explained_while_the_sweep_continues,
     the_summary_does_not_wait_for_the_smallest_run,
     a_sweep_without_a_smallest_run_says_why,
@@ -118,6 +119,13 @@ fn a_failing_run_is_shrunk_and_stored_with_its_own_logs() {
     let id = log.lines().next().and_then(|line| line.strip_prefix("pid ")).expect("a log");
     assert!(stored(&finished, "example/history.txt").contains(id));
     assert!(stored(&finished, "report.html").contains("<run-replay"));
+}
+
+/// Unlike a sweep, `shrink` has no time limit, so its result doesn't depend on the machine's speed.
+fn shrinking_removes_a_node_that_the_failure_does_not_need() {
+    let shrink = scripted("shrink", &generator(SAME_ID)).flags(SHORT);
+    let finished = shrink.flags("-w unique-ids --seed 1").run();
+    ends(finished, Some(1), &["-> 2 operations and 1 node"]);
 }
 
 fn the_first_failure_is_explained_while_the_sweep_continues() {
@@ -318,7 +326,8 @@ fn the_smallest_run_keeps_its_exception() {
 
 fn fail_fast_ends_an_endless_sweep() {
     const FLAGS: &str = "--fail-fast --seeds 1000000000";
-    let real = scripted("sweep", &generator(SAME_ID)).flags(SHORT).flags("-w unique-ids");
+    let real = scripted("sweep", &generator(SAME_ID)).flags(SHORT);
+    let real = real.flags("-w unique-ids --node-count 1");
     let finished = ends(real.flags(FLAGS).run(), Some(1), &["Smallest 2 operations"]);
     assert!(!finished.stdout.contains("--fail-fast"), "{}", finished.stdout);
     let simulated = format!("sweep -w broadcast --node-count 2 --time-limit 2 --strict {FLAGS}");
