@@ -51,6 +51,11 @@ impl Rule {
         outcome
     }
 
+    /// The test's name as a sentence.
+    pub(crate) fn title(&self) -> String {
+        self.name.replace('_', " ")
+    }
+
     fn test_with_seed(&self, subject: &Subject, seed: u64) -> Outcome {
         let (subject, steps) = (subject.clone(), self.steps);
         let story = Story::default();
@@ -80,6 +85,6 @@ impl Rule {
 
 impl fmt::Display for Rule {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        write!(formatter, "\"{}\" ({})", self.name.replace('_', " "), self.source)
+        write!(formatter, "\"{}\" ({})", self.title(), self.source)
     }
 }
