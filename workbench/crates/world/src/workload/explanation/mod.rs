@@ -29,7 +29,7 @@ const MAX_SHOWN: usize = 3;
 /// The maximum number of sentences in a paragraph, excluding outage notes. Extra sentences are cut from the middle.
 const MAX_LINES: usize = 30;
 
-const LEGEND: &str = "(· means nothing, and ! marks the violation)";
+const LEGEND: &str = "(· is an empty cell, and ! marks an inconsistency)";
 
 /// The explanation of one violation: what happened to a value, an ID, an echo, …
 pub trait Reason: Any + fmt::Debug + Send + Sync {
