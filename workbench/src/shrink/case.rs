@@ -370,9 +370,12 @@ impl Case {
         joined(self.size_parts(), "and")
     }
 
-    /// Like [`Case::size`], but without `0 operations`, which would be confusing below the requests of a check.
+    /// Like [`Case::size`], for a reader who sees the run. A liveness check adds its own requests, and may add a
+    /// partition. So this names the check, and omits `0 operations`.
     pub(crate) fn short_size(&self) -> String {
-        joined(self.size_parts().skip(usize::from(self.operations().is_empty())), "and")
+        let parts = self.size_parts().skip(usize::from(self.operations().is_empty()));
+        let check = self.options.liveness_check(self.seed).map(|_| "a liveness check".to_owned());
+        joined(parts.chain(check), "and")
     }
 
     fn size_parts(&self) -> impl Iterator<Item = String> {
@@ -457,4 +460,23 @@ fn has_effect(span: &Span) -> bool {
 
 pub(super) fn is_operation(step: &Step) -> bool {
     matches!(step.action, Action::Operation { .. })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_short_size_names_a_liveness_check() {
+        let short_size = |flags: &str| {
+            let options: Options = flags.parse().unwrap();
+            let case = Case { scenario: options.whole_plan(1).unwrap(), options, seed: 1 };
+            case.with_steps(vec![]).short_size()
+        };
+        assert_eq!(short_size("-w echo --node-count 3"), "3 nodes");
+        assert_eq!(
+            short_size("-w echo --node-count 3 --liveness 1"),
+            "3 nodes and a liveness check"
+        );
+    }
 }
