@@ -83,7 +83,8 @@ fn an_answer_after_the_limit_is_too_late() {
         messages = [{ from = 'n0', to = 'n1', nth = 1, lost = true }, { from = 'n1', to = 'n0', nth = 1, lost = true },
         { from = 'n0', to = 'n1', nth = 2, lost = true }, { from = 'n1', to = 'n0', nth = 2, lost = true }]";
     let run = run_scenario::<NeedsMajority>(lossy);
-    assert!(explanation(&run).contains("ok, but too late (1 time)"), "{}", explanation(&run));
+    let unwrapped = explanation(&run).replace("\n    ", " ");
+    assert!(unwrapped.contains("ok, but too late (1 time)"), "{unwrapped}");
 }
 
 #[test]

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::frequencies::{MAX_OUTCOME_CHARS, most_frequent, outcome_in_words};
+use super::frequencies::{describe_outcomes, outcome_in_words, types_in_words};
 use super::run_workload::may_keep_refusing;
 use super::{Check, Priority};
 use crate::checker::Finding;
@@ -23,7 +23,7 @@ use crate::record::history::{History, Kind};
 use crate::record::message::{MessageRef, read_messages};
 use crate::record::partitions::PartitionRecord;
 use crate::record::steady_state::{DowntimeWindow, Measurement, MinorityLinks};
-use crate::text::{ID, counted, joined, listed};
+use crate::text::{joined, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
 
@@ -194,10 +194,6 @@ fn fault_in_words(window: &DowntimeWindow) -> String {
     }
 }
 
-fn types_in_words(counts: &BTreeMap<String, u64>) -> String {
-    if counts.is_empty() { "nothing".to_owned() } else { most_frequent(counts, ID) }
-}
-
 impl Reason for LongGap {
     fn noun(&self) -> &'static str {
         "liveness violation"
@@ -216,12 +212,7 @@ impl Reason for LongGap {
             "the majority {} stayed connected, so it must keep working, but the downtime started at {from}",
             listed(window.majority.iter())
         ));
-
-        if !self.outcomes.is_empty() {
-            let requests = counted(self.requests.len(), "request");
-            let outcomes = most_frequent(&self.outcomes, MAX_OUTCOME_CHARS);
-            paragraph.line(format!("{requests} in that time: {outcomes}"));
-        }
+        paragraph.lines.extend(describe_outcomes(&self.outcomes, "request", "in that time"));
 
         let minority = joined(window.minority.iter(), "and");
         let from_minority = types_in_words(&self.from_minority);

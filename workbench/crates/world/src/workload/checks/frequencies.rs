@@ -8,7 +8,7 @@ use crate::json::fields::Fields;
 use crate::record::classification::is_success;
 use crate::record::history::{Event, Failure};
 use crate::record::message::MessageRef;
-use crate::text::{counted, cut};
+use crate::text::{ID, counted, cut};
 use crate::workload::custom::in_words;
 
 const MAX_SHOWN: usize = 3;
@@ -34,6 +34,24 @@ pub(super) fn most_frequent(counts: &BTreeMap<String, u64>, max_chars: usize) ->
         .map(|(name, count)| format!("{} ({})", cut(name, max_chars), counted(**count, "time")));
     let more = (counts.len() > MAX_SHOWN).then(|| "…".to_owned());
     shown.chain(more).collect::<Vec<_>>().join(", ")
+}
+
+/// Says how some requests ended: `12 requests to n0: timeout (12 times)`. Here, `noun` is `request`, and `which` is
+/// `to n0`. Returns `None` if there were no requests.
+pub(super) fn describe_outcomes(
+    outcomes: &BTreeMap<String, u64>,
+    noun: &str,
+    which: &str,
+) -> Option<String> {
+    let requests = counted(outcomes.values().sum::<u64>(), noun);
+    let frequent = most_frequent(outcomes, MAX_OUTCOME_CHARS);
+    (!outcomes.is_empty()).then(|| format!("{requests} {which}: {frequent}"))
+}
+
+/// Lists message types, and says that they are types: a `request_vote_ok` may well refuse the vote.
+pub(super) fn types_in_words(counts: &BTreeMap<String, u64>) -> String {
+    let types = most_frequent(counts, ID);
+    if counts.is_empty() { "nothing".to_owned() } else { format!("messages of type {types}") }
 }
 
 /// Counts how often a node got the same reply to the same request. A high count suggests a polling loop.

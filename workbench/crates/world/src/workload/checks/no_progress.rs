@@ -5,7 +5,9 @@ use std::io::{self, BufRead};
 
 use serde::Serialize;
 
-use super::frequencies::{Exchanges, MAX_OUTCOME_CHARS, most_frequent, outcome_in_words};
+use super::frequencies::{
+    Exchanges, describe_outcomes, most_frequent, outcome_in_words, types_in_words,
+};
 use super::reconfiguration::LastChange;
 use crate::endpoint::Endpoint;
 use crate::json::value::JsonValue;
@@ -16,7 +18,7 @@ use crate::record::liveness::LivenessStart;
 use crate::record::membership::MembershipHistory;
 use crate::record::message::{MessageRef, read_messages};
 use crate::record::partitions::PartitionRecord;
-use crate::text::{ID, counted, joined, listed};
+use crate::text::{ID, joined, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, not_shown};
 
@@ -95,21 +97,13 @@ impl NoProgress {
             && self.majority.values().any(|node| !node.calls.is_empty())
     }
 
-    /// Says why the nodes should have been able to answer.
-    fn describe_situation(&self, paragraph: &mut Paragraph) {
-        let NoProgress { from, limit_seconds, .. } = self;
-        let missing = joined(self.missing.iter(), "or");
-        let failure = format!("no {missing} succeeded in the next {limit_seconds} s");
-        if self.uses_only_services() {
-            paragraph.line(format!(
-                "from {from} on, every node could reach the services, but {failure}"
-            ));
-            return;
+    /// Sums the nodes' outcomes. A line for each node would push the run's events off the screen.
+    fn outcomes(&self) -> BTreeMap<String, u64> {
+        let mut outcomes = BTreeMap::new();
+        for (outcome, count) in self.majority.values().flat_map(|node| &node.outcomes) {
+            *outcomes.entry(outcome.clone()).or_default() += count;
         }
-
-        let names = listed(self.majority.keys());
-        paragraph.line(format!("from {from} on, the majority {names} was running and connected"));
-        paragraph.line(format!("that must be enough to make progress, but {failure}"));
+        outcomes
     }
 }
 
@@ -185,21 +179,14 @@ impl Observer<'_> {
 impl NodeActivity {
     /// `has_peers` says whether the majority has other nodes.
     fn describe(&self, name: &str, has_peers: bool, paragraph: &mut Paragraph) {
-        let NodeActivity { outcomes, sent, calls, sent_to_others, exchanges, .. } = self;
-        if !outcomes.is_empty() {
-            let probes = counted(outcomes.values().sum::<u64>(), "request");
-            let outcomes = most_frequent(outcomes, MAX_OUTCOME_CHARS);
-            paragraph.line(format!("{probes} to {name}: {outcomes}"));
-        }
-
+        let NodeActivity { sent, calls, sent_to_others, exchanges, .. } = self;
         if sent.is_empty() && !calls.is_empty() {
             paragraph.line(format!("to services, {name} sent {}", most_frequent(calls, ID)));
             if let Some(repeated) = exchanges.most_repeated() {
                 paragraph.lines.push(format!("{name} {repeated}"));
             }
         } else if has_peers {
-            let sent = if sent.is_empty() { "nothing".into() } else { most_frequent(sent, ID) };
-            paragraph.line(format!("within the majority, {name} sent {sent}"));
+            paragraph.line(format!("within the majority, {name} sent {}", types_in_words(sent)));
         }
 
         if !sent_to_others.is_empty() {
@@ -219,11 +206,23 @@ impl Reason for NoProgress {
     }
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
-        let who = if self.uses_only_services() { "nodes" } else { "majority" };
-        let mut paragraph =
-            Paragraph::new(format!("Why the {who} did not serve requests in time"), self.from);
+        let NoProgress { from, limit_seconds, .. } = self;
+        let (who, situation) = if self.uses_only_services() {
+            ("nodes", "every node could reach the services".to_owned())
+        } else {
+            let names = listed(self.majority.keys());
+            ("majority", format!("the majority {names} was running and connected"))
+        };
+        let missing = joined(self.missing.iter(), "or");
+
+        let heading = format!("Why the {who} did not serve requests in time");
+        let mut paragraph = Paragraph::new(heading, *from);
         paragraph.lines.extend(self.last_change.as_ref().map(LastChange::in_words));
-        self.describe_situation(&mut paragraph);
+        paragraph.line(format!(
+            "from {from} on, {situation}, but no {missing} succeeded in the next {limit_seconds} s"
+        ));
+        let noun = format!("{missing} request");
+        paragraph.lines.extend(describe_outcomes(&self.outcomes(), &noun, "in that time"));
 
         for (name, node) in self.majority.iter().take(MAX_SHOWN) {
             node.describe(name, self.majority.len() > 1, &mut paragraph);

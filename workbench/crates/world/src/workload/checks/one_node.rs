@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::frequencies::{MAX_OUTCOME_CHARS, most_frequent, outcome_in_words};
+use super::frequencies::{describe_outcomes, outcome_in_words};
 use super::run_workload::progress_test;
 use crate::json::value::JsonValue;
 use crate::record::classification::liveness_probes;
@@ -17,7 +17,7 @@ use crate::record::history::History;
 use crate::record::liveness::LivenessStart;
 use crate::record::membership::MembershipHistory;
 use crate::record::partitions::PartitionRecord;
-use crate::text::{counted, listed};
+use crate::text::listed;
 use crate::time::Time;
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
 
@@ -116,9 +116,7 @@ impl Reason for OneNode {
         paragraph.line(format!(
             "from {from} on, all {nodes} were running and connected, and for {limit_seconds} s only {node} got requests"
         ));
-        let requests = counted(outcomes.values().sum::<u64>(), "request");
-        paragraph
-            .line(format!("{requests} to {node}: {}", most_frequent(outcomes, MAX_OUTCOME_CHARS)));
+        paragraph.lines.extend(describe_outcomes(outcomes, "request", &format!("to {node}")));
         paragraph.line(match serving.is_empty() {
             true => "afterwards, no other node completed a request either".to_owned(),
             false => format!(

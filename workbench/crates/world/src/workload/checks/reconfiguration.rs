@@ -9,7 +9,7 @@ use std::io::{self, BufRead};
 
 use serde::Serialize;
 
-use super::frequencies::{MAX_OUTCOME_CHARS, most_frequent};
+use super::frequencies::describe_outcomes;
 use super::{Check, Priority};
 use crate::checker::Finding;
 use crate::edn::Edn;
@@ -162,11 +162,7 @@ impl Reason for Stall {
         paragraph.line(format!(
             "from {since} on, all these nodes were running and connected, but none sent reconfigure_ok by {until}"
         ));
-        let attempts = counted(outcomes.values().sum::<u64>(), "attempt");
-        paragraph.line(format!(
-            "{attempts}, at each node in turn: {}",
-            most_frequent(outcomes, MAX_OUTCOME_CHARS)
-        ));
+        paragraph.lines.extend(describe_outcomes(outcomes, "attempt", "(at each node in turn)"));
         paragraph
     }
 

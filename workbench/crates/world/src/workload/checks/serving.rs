@@ -24,7 +24,7 @@ use std::io::{self, BufRead};
 use serde::Serialize;
 
 use super::faults::had_faults;
-use super::frequencies::{MAX_OUTCOME_CHARS, most_frequent, outcome_in_words};
+use super::frequencies::{MAX_OUTCOME_CHARS, describe_outcomes, outcome_in_words};
 use super::run_workload::{RunWorkload, may_keep_refusing};
 use super::{Check, Priority};
 use crate::checker::stats::WorkloadCounts;
@@ -37,7 +37,7 @@ use crate::record::history::{Event, History};
 use crate::record::partitions::PartitionRecord;
 use crate::record::serving::{MustServe, ServingProbes, ServingRecord};
 use crate::record::steady_state::Measurement;
-use crate::text::{counted, cut, joined, listed};
+use crate::text::{cut, joined, listed};
 use crate::time::Time;
 use crate::workload::Input;
 use crate::workload::custom::in_words;
@@ -317,9 +317,7 @@ impl Reason for NotServing {
         paragraph.line(format!("from {from} on, the cluster's nodes were running and connected"));
         for Attempts { node, outcomes, last, last_request, .. } in nodes.iter().take(MAX_SHOWN) {
             let noun = if missing.is_empty() { "failed final request" } else { "request" };
-            let requests = counted(outcomes.values().sum::<u64>(), noun);
-            let outcomes = most_frequent(outcomes, MAX_OUTCOME_CHARS);
-            paragraph.line(format!("{requests} to {node}: {outcomes}"));
+            paragraph.lines.extend(describe_outcomes(outcomes, noun, &format!("to {node}")));
             paragraph.line(format!("the client gave up after {last_request}, sent at {last}"));
         }
         paragraph.lines.extend(not_shown(nodes.len().saturating_sub(MAX_SHOWN), "more node"));
