@@ -473,9 +473,9 @@ mod tests {
             let case = Case { scenario: options.whole_plan(1).unwrap(), options, seed: 1 };
             case.with_steps(vec![]).short_size()
         };
-        assert_eq!(short_size("-w echo --node-count 3"), "3 nodes");
+        assert_eq!(short_size("-w unique-ids --node-count 3"), "3 nodes");
         assert_eq!(
-            short_size("-w echo --node-count 3 --liveness 1"),
+            short_size("-w unique-ids --node-count 3 --liveness 1"),
             "3 nodes and a liveness check"
         );
     }

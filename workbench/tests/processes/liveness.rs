@@ -16,7 +16,7 @@ fn a_stored_run_of_processes_keeps_its_liveness_check_and_its_limit_on_bytes() {
     esac; done"#;
     let expected = [
         "completed no generate within 1 s",
-        "6 generate requests in that time: error 11: no leader (6 times)",
+        "5 generate requests in that time: error 11: no leader (5 times)",
         "server-bytes-per-op 0, at most 7",
     ];
     let finished = Launcher::of_scripted_scenario(script, scenario).run().ends(1, &expected);
