@@ -79,7 +79,7 @@ fn a_bug_breaks_the_rule_that_forbids_it() {
         (raft(&[LongerLogWins]), "a_later_term_beats_a_higher_index"),
         (raft(&[TruncatesAtEveryAppend]), "a_follower_keeps_what_it_has_acknowledged"),
         (raft(&[RejectionsAcknowledge]), "a_rejection_does_not_count"),
-        (raft(&[HeartbeatAlwaysMatches]), "a_follower_replaces_its_own_conflicting_entry"),
+        (raft(&[HeartbeatAlwaysMatches]), "a_follower_commits_no_entry_that_it_must_replace"),
         (raft(&[Figure8]), FIGURE_8),
         (raft(&[PreVote, VoteNotSaved]), "a_restarted_leader_elects_no_rival_in_its_term"),
         (raft(&[PreVote, PollIgnoresLeader]), "a_follower_with_a_leader_rejects_pre_votes"),
