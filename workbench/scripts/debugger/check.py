@@ -154,14 +154,17 @@ def check_mistakes() -> None:
     insert_before("sleep(node", "third(&node); ")
     expect(run(f"RUST_BACKTRACE=1 {SIMULATE}"), f"from {SERVER}:71")
 
-    insert_before("third(&node)", "while std::hint::black_box(true) {} ")
+    # A sleep is always interrupted inside the C library, so only in_gdb.py can have selected the caller's frame.
+    # In a busy loop, the line that gdb shows would depend on which instruction the interrupt lands on.
+    block = "std::thread::sleep(Duration::from_secs(3600)); "
+    insert_before("third(&node)", block)
     stall = run(SIMULATE)
     expect(stall, "n0 logs: n1 is silent", "To debug it: ")
     command = re.findall(r"To debug it: (.*)", stall)[0]
-    expect(run(command, "continue"), "while std::hint::black_box(true)")
+    expect(run(command, "continue"), "SIGINT", f"at {SERVER}:71")
 
     insert_before("/// Sends", "fn deep() -> u8 { std::hint::black_box(deep()) / 2 } ")
-    insert_before("while std::hint", "deep(); ")
+    insert_before(block, "deep(); ")
     expect(run(command, "continue"), "SIGSEGV", "my_bug::deep")
 
 
