@@ -176,7 +176,7 @@ impl DebugArguments {
             moment.map(|(node, time)| steps.earliest_stop(&nodes[node], time)).transpose()?;
         let stalls = matches!(run, Err(Error::Stalled { .. }));
         if stalls {
-            print_stderr("Type `continue`, and the debugger stops again where the node is stuck.");
+            print_stderr("Type `continue`, and the debugger stops again while the node is stuck.");
         }
         Ok(DryRunResult {
             has_stray_tasks: steps.has_stray_tasks,
