@@ -283,7 +283,8 @@ fn describe_end(run: &Result<FinishedRun, Error>) -> String {
         },
         Err(error) => error.to_string(),
     };
-    format!("The run has no verdict: {}", error.lines().next().unwrap_or_default())
+    let sentence = format!("The run has no verdict: {}", error.lines().next().unwrap_or_default());
+    wrap("", "", &sentence).trim_end().to_owned()
 }
 
 /// Parses `n1@2.392` or `n1@2.392 s`.
@@ -408,6 +409,14 @@ mod tests {
     fn the_moment_of_a_runaway_is_never_rejected() {
         let runaway = StepTimes { has_verdict: false, ..steps() };
         assert_eq!([400, 600].map(|millis| stop(&runaway, millis)), [Ok(300), Ok(600)]);
+    }
+
+    #[test]
+    fn a_long_reason_for_no_verdict_is_wrapped_between_words() {
+        let reason = ["runaway"; 12].join(" ");
+        let text = describe_end(&Err(Error::Asked(reason.clone())));
+        assert!(text.lines().all(|line| line.len() <= 80), "{text}");
+        assert_eq!(text.replace('\n', " "), format!("The run has no verdict: {reason}"));
     }
 
     #[test]
