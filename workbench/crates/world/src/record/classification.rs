@@ -49,7 +49,8 @@ pub fn operations_for<'a>(
     history: &'a History,
     purposes: &'a [Purpose],
 ) -> impl Iterator<Item = (&'a Operation, &'a Event, Option<&'a Event>)> {
-    let liveness = history.events().iter().position(|event| event.is_nemesis(LIVENESS));
+    let liveness = history.nemesis_events().find(|event| event.is_nemesis(LIVENESS));
+    let liveness = liveness.map(|event| event.index);
     let serving = first_probe(history).and_then(|first| history.operations().get(first));
     history.pairs().filter(move |(_, invoked, _)| {
         let purpose = if serving.is_some_and(|first| first.invoked <= invoked.index) {
@@ -69,8 +70,8 @@ pub fn operations_for<'a>(
 pub(crate) fn liveness_probes(
     history: &History,
 ) -> impl Iterator<Item = (&Operation, &Event, Option<&Event>)> {
-    let end = history.events().iter().rposition(|event| event.is_nemesis(STEADY_STATE));
-    let end = end.unwrap_or(usize::MAX);
+    let end = history.nemesis_events().rfind(|event| event.is_nemesis(STEADY_STATE));
+    let end = end.map_or(usize::MAX, |event| event.index);
     operations_for(history, &[Purpose::LivenessProbe])
         .filter(move |(operation, ..)| operation.invoked < end)
 }

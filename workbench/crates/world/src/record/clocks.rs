@@ -35,14 +35,14 @@ pub fn record_unread(history: &mut History) {
 }
 
 pub(crate) fn were_unread(history: &History) -> bool {
-    let last = history.events().iter().rfind(|event| event.is_nemesis(CLOCK));
+    let last = history.nemesis_events().rfind(|event| event.is_nemesis(CLOCK));
     last.is_some_and(|event| matches!(&event.value, Value::Json(value) if value == UNREAD))
 }
 
 /// The changes in a run, in order.
 pub fn clock_changes(history: &History) -> Vec<ClockChange> {
     let mut errors: IndexMap<&str, (Time, ClockError)> = IndexMap::default();
-    let changes = history.events().iter().filter_map(parse).map(|(at, node, after)| {
+    let changes = history.nemesis_events().filter_map(parse).map(|(at, node, after)| {
         let (since, error) = errors.insert(node, (at, after)).unwrap_or_default();
         ClockChange { at, node: node.to_owned(), before: error.after(at.since(since)), after }
     });

@@ -16,5 +16,5 @@ pub fn record(history: &mut History, time: Time, node: &str) {
 
 /// Whether only one node got final reads.
 pub(crate) fn is_recorded(history: &History) -> bool {
-    history.events().iter().any(|event| event.is_nemesis(FINAL_READER))
+    history.nemesis_events().any(|event| event.is_nemesis(FINAL_READER))
 }

@@ -250,6 +250,8 @@ pub struct OperationId(usize);
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct History {
     events: Vec<Event>,
+    /// The indices of the nemesis's events. Many checks look for one of these few among all events.
+    nemesis_indices: Vec<usize>,
     operations: Vec<Operation>,
     activity: Option<Vec<Activity>>,
     states: Vec<NodeTrack>,
@@ -266,7 +268,7 @@ impl History {
 
     /// An empty history, preallocated for about this many operations. The preallocation is capped.
     pub fn with_capacity(operations: usize) -> History {
-        let operations = operations.min(200_000) * 5 / 4;
+        let operations = operations.min(400_000) * 5 / 4;
         History {
             events: Vec::with_capacity(2 * operations),
             operations: Vec::with_capacity(operations),
@@ -332,6 +334,11 @@ impl History {
         &self.events
     }
 
+    /// The events of the nemesis, in order.
+    pub(crate) fn nemesis_events(&self) -> impl DoubleEndedIterator<Item = &Event> {
+        self.nemesis_indices.iter().map(|index| &self.events[*index])
+    }
+
     /// All client operations, in order of invocation.
     pub fn operations(&self) -> &[Operation] {
         &self.operations
@@ -351,6 +358,7 @@ impl History {
         let mut earlier = self.clone();
         if let Some(first) = self.operations.get(operation) {
             earlier.events.truncate(first.invoked);
+            earlier.nemesis_indices.retain(|index| *index < first.invoked);
             earlier.operations.truncate(operation);
         }
         earlier
@@ -401,6 +409,7 @@ impl History {
 
     /// Records an action of the nemesis.
     pub fn nemesis(&mut self, time: Time, f: &'static str, value: Value) {
+        self.nemesis_indices.push(self.events.len());
         self.push(Event {
             index: self.events.len(),
             time,

@@ -36,7 +36,7 @@ pub fn record(history: &mut History, hold: &Hold, nodes: &NodeNames) {
 /// The holds of a run, ordered by start time.
 #[doc(hidden)]
 pub fn held_links(history: &History) -> Vec<HeldLink> {
-    history.events().iter().filter_map(parse).collect()
+    history.nemesis_events().filter_map(parse).collect()
 }
 
 fn parse(event: &Event) -> Option<HeldLink> {

@@ -41,7 +41,7 @@ impl MembershipEvent {
 
 /// The membership events of a run, in order. Empty if the run has fixed members.
 pub fn membership_events(history: &History) -> Vec<(Time, MembershipEvent)> {
-    let events = history.events().iter().filter_map(|event| {
+    let events = history.nemesis_events().filter_map(|event| {
         let value = event.nemesis_json(MEMBERSHIP)?;
         Some((event.time, MembershipEvent::deserialize(value).ok()?))
     });

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use crate::compact::{IndexMap, SortCompact};
-use crate::record::history::{History, Process, Value};
+use crate::record::history::{History, Value};
 use crate::text::{distinct_names, joined};
 use crate::time::Time;
 
@@ -159,7 +159,7 @@ pub fn record(
 pub fn outages(history: &History) -> Vec<Outage> {
     let mut outages: Vec<Outage> = vec![];
     let mut open: IndexMap<&str, usize> = IndexMap::default();
-    for event in history.events().iter().filter(|event| event.process == Process::Nemesis) {
+    for event in history.nemesis_events() {
         let verb = Verb::ALL.into_iter().find(|verb| verb.name() == event.f);
         let (Some(verb), Value::Json(Json::Object(hit))) = (verb, &event.value) else { continue };
         for (node, result) in hit {
