@@ -1,4 +1,4 @@
 //! The stage's tests: its protocol, and its challenge.
 
+mod challenge;
 mod protocol;
-mod workload;

@@ -5,11 +5,12 @@ use workbench::{Stage, Verdict};
 
 use crate::workload::Shards;
 
+/// With `--draw`, each seed varies the challenge's conditions, or runs one of its races.
 #[test]
-fn the_challenge_is_met_with_every_seed() {
+fn the_first_seeds_of_a_sweep_are_valid() {
     let stage = Stage::named(env!("CARGO_PKG_NAME")).with_workload::<Shards>();
     let flags = format!("{} --draw", stage.flags);
-    for seed in 0..5 {
+    for seed in 1..=12 {
         let run = stage.simulate::<Server>(&flags, seed);
         assert_eq!(run.results.verdict, Verdict::Valid, "{run}");
     }

@@ -1,0 +1,29 @@
+//! The stage's challenge in virtual time, with many seeds.
+
+use stage_txn_6a::Server;
+use workbench::{Stage, Verdict};
+
+fn stage() -> Stage {
+    Stage::named(env!("CARGO_PKG_NAME"))
+}
+
+/// With `--draw`, each seed varies the challenge's conditions, or runs one of its races.
+#[test]
+fn the_first_seeds_of_a_sweep_are_valid() {
+    let stage = stage();
+    let flags = format!("{} --draw", stage.flags);
+    for seed in 1..=10 {
+        let run = stage.simulate::<Server>(&flags, seed);
+        assert_eq!(run.results.verdict, Verdict::Valid, "{run}");
+    }
+}
+
+#[test]
+fn one_node_is_strictly_serializable() {
+    let stage = stage();
+    let flags = format!("{} --rate 100 --consistency-models strict-serializable", stage.flags);
+    for seed in 0..5 {
+        let run = stage.simulate::<Server>(&flags, seed);
+        assert_eq!(run.results.verdict, Verdict::Valid, "{run}");
+    }
+}

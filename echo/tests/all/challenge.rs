@@ -1,0 +1,41 @@
+//! The stage's challenge in virtual time, with many seeds.
+
+use echo::Server;
+use workbench::{MessageCounts, Stage, Verdict};
+
+fn stage() -> Stage {
+    Stage::named(env!("CARGO_PKG_NAME"))
+}
+
+/// With `--draw`, each seed varies the challenge's conditions, or runs one of its races.
+#[test]
+fn the_first_seeds_of_a_sweep_are_valid() {
+    let stage = stage();
+    let flags = format!("{} --draw", stage.flags);
+    for seed in 1..=20 {
+        let run = stage.simulate::<Server>(&flags, seed);
+        assert_eq!(run.results.verdict, Verdict::Valid, "{run}");
+    }
+}
+
+#[test]
+fn each_echo_gets_exactly_one_reply() {
+    let stage = stage();
+    for seed in 0..100 {
+        let run = stage.simulate::<Server>(&stage.flags, seed);
+        assert_eq!(run.results.verdict, Verdict::Valid, "{run}");
+        assert_eq!(run.results.findings(), [], "{run}");
+        let MessageCounts { sent, .. } = run.recording.traffic.all;
+        let operations = run.recording.history.operations().len() as u64;
+        assert_eq!(sent, 2 * operations + 2, "each echo, `init` and their replies: {run}");
+    }
+}
+
+#[test]
+fn the_results_and_first_messages_are_as_recorded() {
+    let stage = stage();
+    let run = stage.simulate::<Server>(&stage.flags, 1);
+    insta::assert_snapshot!("results", run.results.to_edn().pretty());
+    let journal: Vec<&str> = run.journal.lines().take(10).collect();
+    insta::assert_snapshot!("journal", journal.join("\n"));
+}
