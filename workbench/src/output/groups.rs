@@ -18,7 +18,7 @@ use super::seed_outcome::{
 use super::sweep_numbers::is_rarely_served;
 use super::tolerated::consequence;
 
-/// Findings that never affect a verdict. They count as warnings even in a failing run.
+/// Findings that count as warnings even in a failing run, unless they are the reason why it fails.
 const WARNINGS: [Finding; 6] = [
     Finding::MALFORMED_REPLIES,
     Finding::INVALID_OUTPUT,
@@ -98,6 +98,7 @@ impl RunGroups {
     fn warn(&mut self, outcome: &SeedOutcome) {
         let is_warning = |name: &&String| match outcome.is_valid() {
             true => *name != Finding::FAILURES.name(),
+            false if outcome.failure.as_ref() == Some(name) => false,
             false => WARNINGS.iter().any(|warning| warning.name() == *name),
         };
         for name in outcome.findings.iter().filter(is_warning) {

@@ -38,7 +38,7 @@ pub struct RunInfo {
     pub nodes: NodeNames,
     /// The share of operations that had to succeed, if any was required.
     pub availability: Option<Availability>,
-    /// Whether every final read had to contain all acknowledged values, and only values that clients sent (`--strict`).
+    /// Whether the wrong replies that Maelstrom tolerates made the run invalid (`--strict`).
     pub strict: bool,
     /// The run's targets, such as limits on messages and latency.
     #[serde(default)]

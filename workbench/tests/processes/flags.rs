@@ -73,8 +73,9 @@ fn wrong_flags_are_rejected() {
     launcher
         .run()
         .fails(254, &["--concurrency 500n means 12500 clients for 25 nodes: the limit is 10000"]);
-    let words = "--strict checks the values that clients add to the cluster, and echo has none";
-    let finished = Launcher::of("good").flags("-w echo --strict").run().fails(254, &[words]);
+    let words =
+        "--max-latency checks the values that clients add to the cluster, and echo has none";
+    let finished = Launcher::of("good").flags("-w echo --max-latency 9").run().fails(254, &[words]);
     assert!(!finished.store.exists());
     let launcher = Launcher::of("good").flags("-w echo").without_program();
     launcher.run().fails(254, &["--bin <PROGRAM>"]);

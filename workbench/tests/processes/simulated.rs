@@ -162,10 +162,11 @@ fn a_short_real_sleep_is_reported_too() {
 }
 
 fn flags_without_effect_on_a_simulation_are_rejected() {
-    let strict = "--strict checks the values that clients add to the cluster, and echo has none";
+    let latency =
+        "--max-latency checks the values that clients add to the cluster, and echo has none";
     for (arguments, words) in [
-        ("test -w echo --strict", strict),
-        ("sweep -w echo --strict --seeds 1", strict),
+        ("test -w echo --max-latency 9", latency),
+        ("sweep -w echo --max-latency 9 --seeds 1", latency),
         ("sweep -w echo --log-stderr --seeds 1", "are for a single run"),
     ] {
         let finished = simulation(arguments).run().fails(254, &[words]);

@@ -615,7 +615,7 @@ fn flags_without_effect_on_watch_are_rejected() {
     for (flags, words) in [
         ("-- -w echo --store elsewhere", "watch keeps the last run in target/watch/my-stage"),
         ("-- -w echo --log-stderr", "are for a single run"),
-        ("-- -w echo --strict", "--strict checks the values"),
+        ("-- -w echo --max-latency 9", "--max-latency checks the values"),
         ("-- -w ehco", "invalid value 'ehco'"),
         ("--allowed-host localhost -- -w echo", "localhost is always allowed"),
         ("--allowed-host *.example -- -w echo", "not a pattern"),

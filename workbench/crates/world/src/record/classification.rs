@@ -42,6 +42,8 @@ pub enum Purpose {
 impl Purpose {
     /// The purposes of the operations that don't belong to a check.
     pub const WORKLOAD: &[Purpose] = &[Purpose::Planned, Purpose::Final];
+    pub(crate) const ALL: &[Purpose] =
+        &[Purpose::Planned, Purpose::LivenessProbe, Purpose::Final, Purpose::ServingProbe];
 }
 
 /// The operations that have one of `purposes`, in the same form as [`History::pairs`].

@@ -120,7 +120,7 @@ pub trait Workload: Sync {
         false
     }
 
-    /// Which flags of [`WorkloadOptions`] this workload accepts, such as `key-count`. The list may include `strict`.
+    /// Which flags of [`WorkloadOptions`] this workload accepts, such as `key-count`.
     fn flags(&self) -> &'static [&'static str] {
         &[]
     }

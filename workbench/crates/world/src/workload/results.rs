@@ -13,6 +13,7 @@ pub use super::checks::answers::MIN_OPERATIONS;
 use super::checks::disk_overhead::DiskOverhead;
 use super::checks::downtime::Downtime;
 use super::checks::liveness::Liveness;
+use super::checks::malformed_replies::MalformedReplies;
 use super::checks::overload::Overload;
 use super::checks::reconfiguration::Reconfigurations;
 use super::checks::run_workload::RunWorkload;
@@ -57,7 +58,7 @@ pub struct Input<'a> {
     pub unexpected_replies: &'a InvalidOutput,
     /// The fraction of operations that must succeed, if any.
     pub availability: Option<Availability>,
-    /// If true, each node's final read must contain every acknowledged value (`--strict`, not in Maelstrom).
+    /// Whether the wrong replies that Maelstrom tolerates make the run invalid (`--strict`).
     pub strict: bool,
     /// The limits on the run's cost.
     pub targets: Targets,
@@ -295,7 +296,7 @@ fn count_completed(history: &History, kind: &str) -> usize {
 }
 
 impl Results {
-    /// Adds the checks that ask whether the run has shown anything. They would only distract from another failure.
+    /// Adds the checks that would only distract from another failure. Most ask whether the run has shown anything.
     fn requiring_evidence(mut self, input: &Input, is_liveness_without_churn: bool) -> Results {
         if self.verdict != Verdict::Invalid {
             self.add(Serving::check(input));
@@ -306,6 +307,9 @@ impl Results {
             self.targets.retain(|target| target.name != missed.name);
             self.targets.push(missed);
             self.verdict = self.worst_verdict();
+        }
+        if self.verdict != Verdict::Invalid && input.strict {
+            self.add(self.exceptions.first().cloned().map(MalformedReplies));
         }
         if self.verdict == Verdict::Valid {
             self.add(Untested::check(input));
@@ -457,7 +461,12 @@ impl Results {
             (Finding::INVALID_OUTPUT, !self.invalid_output.is_empty()),
             (Finding::UNEXPECTED_REPLIES, !self.unexpected_replies.is_empty()),
         ];
-        let others = others.into_iter().filter(|(_, found)| *found).map(|(finding, _)| finding);
-        self.workload.findings().into_iter().chain(others).collect()
+        let mut findings = self.workload.findings();
+        for (finding, is_found) in others {
+            if is_found && !findings.contains(&finding) {
+                findings.push(finding);
+            }
+        }
+        findings
     }
 }

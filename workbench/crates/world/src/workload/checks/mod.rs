@@ -17,6 +17,7 @@ mod frequencies;
 mod hot_key;
 mod late_replies;
 pub mod liveness;
+pub mod malformed_replies;
 mod no_progress;
 mod one_node;
 pub mod overload;

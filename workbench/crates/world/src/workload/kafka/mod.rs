@@ -41,7 +41,7 @@ impl Workload for Kafka {
     }
 
     fn flags(&self) -> &'static [&'static str] {
-        &["key-count", "max-writes-per-key", "committed-offsets", "strict"]
+        &["key-count", "max-writes-per-key", "committed-offsets"]
     }
 
     fn must_succeed(&self, f: &str) -> bool {

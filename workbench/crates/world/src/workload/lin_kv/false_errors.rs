@@ -1,5 +1,5 @@
-//! Warns about *false errors*: error replies that the history contradicts, such as `key-does-not-exist` for a key that
-//! had already been written. As in Maelstrom, such errors don't affect the verdict.
+//! Finds *false errors*: error replies that the history contradicts, such as `key-does-not-exist` for a key that
+//! had already been written. As in Maelstrom, such errors don't affect the verdict, unless `--strict` is on.
 
 use std::io::{self, BufRead};
 use std::sync::Arc;
@@ -19,40 +19,45 @@ use crate::text::counted;
 use crate::workload::checks::{Check, CombinedResults, Priority};
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::imported::Notation;
-use crate::workload::{Explanation, WorkloadResults};
+use crate::workload::{Explanation, Input, WorkloadResults};
 
 pub(super) fn add(
     results: LinKvResults,
     keys: &KeyHistories,
-    nodes: &NodeNames,
+    input: &Input,
 ) -> Arc<dyn WorkloadResults> {
     // Skip keys that aren't linearizable. A false error on such a key is only a symptom of that violation.
     let keys = keys.iter().filter(|(key, _)| results.keys[*key].verdict != Verdict::Invalid);
     let mut errors = vec![];
     for (key, operations) in keys {
-        let show =
-            |operation: &KeyOperation| ShownOperation::new(operation, nodes, &Notation::default());
+        let show = |operation: &KeyOperation| {
+            ShownOperation::new(operation, input.nodes, &Notation::default())
+        };
         errors.extend(errors::judge(operations).filter_map(|(failed, proof)| {
             let code = failed.completion?.failure.as_ref()?.code()?;
             Some(FalseError { key: *key, code, proof: show(proof?), failed: show(failed) })
         }));
     }
-    CombinedResults::add(Arc::new(results), (!errors.is_empty()).then_some(FalseErrors(errors)))
+    let check = (!errors.is_empty()).then_some(FalseErrors { errors, is_strict: input.strict });
+    CombinedResults::add(Arc::new(results), check)
 }
 
 #[derive(Debug)]
-struct FalseErrors(Vec<FalseError>);
+struct FalseErrors {
+    errors: Vec<FalseError>,
+    is_strict: bool,
+}
 
 impl FalseErrors {
     fn summary(&self) -> String {
-        let errors = counted(self.0.len(), "error");
+        let errors = counted(self.errors.len(), "error");
         format!("{errors} that the history contradicts (not checked by Maelstrom)")
     }
 }
 
 impl Check for FalseErrors {
     fn priority(&self) -> Priority {
-        Priority::Warning
+        if self.is_strict { Priority::AfterSafety } else { Priority::Warning }
     }
 
     fn problem(&self) -> Option<(Finding, String)> {
@@ -60,11 +65,11 @@ impl Check for FalseErrors {
     }
 
     fn row(&self) -> (&'static str, String) {
-        ("Warning", self.summary())
+        (if self.is_strict { "False errors" } else { "Warning" }, self.summary())
     }
 
     fn explain(&self, _: &NodeNames, _: &History, _: &mut dyn BufRead) -> io::Result<Explanation> {
-        Ok(Explanation::new(self.0.iter().cloned(), [("false error", self.0.len())]))
+        Ok(Explanation::new(self.errors.iter().cloned(), [("false error", self.errors.len())]))
     }
 }
 

@@ -31,7 +31,7 @@ pub fn session_without_cas(options: &SessionOptions) -> Box<dyn Session> {
     Box::new(key_session(options).without_cas())
 }
 
-/// The session for `--consensus`. Once a key has been written, every read of that key must find a value.
+/// The session for `--consensus` and `--strict`. Once a key has been written, every read of that key must find a value.
 pub fn session_requiring_keys(options: &SessionOptions) -> Box<dyn Session> {
     Box::new(key_session(options).requiring_keys())
 }
@@ -103,6 +103,6 @@ impl Workload for LinKvWorkload {
         let keys = by_key(input.history);
         let longest = keys.values().map(Vec::len).max().unwrap_or(0);
         let max_steps = input.options.max_search_steps.unwrap_or(default_step_limit(longest));
-        false_errors::add(check_keys(&keys, max_steps), &keys, input.nodes)
+        false_errors::add(check_keys(&keys, max_steps), &keys, input)
     }
 }

@@ -52,7 +52,6 @@ impl Workload for Transactional {
             "consistency-models",
             "max-staleness",
             "final-reads",
-            "strict",
         ]
     }
 

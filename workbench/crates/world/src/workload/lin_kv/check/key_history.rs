@@ -27,7 +27,7 @@ pub enum KeyAction {
     /// legal, as in Knossos (Jepsen's linearizability checker).
     Read(Option<JsonValue>),
     /// A read that found no value. Unlike `Read(None)`, it is legal only before the key's first write. Only runs with
-    /// `--no-cas` or `--consensus`, and histories checked with `--strict-nil`, have such reads.
+    /// `--no-cas`, `--consensus` or `--strict`, and histories checked with `--strict-nil`, have such reads.
     ReadNothing,
     /// A write of this value.
     Write(JsonValue),
