@@ -79,6 +79,11 @@ impl Handler for Server {
     }
 }
 
+/// The key under which the service stores a log. Without a prefix, a log could collide with a committed offset.
+fn log_key(key: &str) -> String {
+    format!("log-{key}")
+}
+
 /// The key under which the service stores a log's committed offset.
 fn committed_key(key: &str) -> String {
     format!("committed-{key}")
@@ -87,7 +92,7 @@ fn committed_key(key: &str) -> String {
 impl Server {
     /// Reads a key's log from the service, and caches it. A message's offset is its index in the log.
     async fn log(&self, key: &str) -> Result<Vec<u64>> {
-        let log: Vec<u64> = self.kv.read(key).await?.unwrap_or_default();
+        let log: Vec<u64> = self.kv.read(log_key(key)).await?.unwrap_or_default();
         self.logs.lock().insert(key.to_owned(), log.clone());
         Ok(log)
     }
@@ -97,7 +102,7 @@ impl Server {
         let mut from = self.logs.lock().get(key).cloned().unwrap_or_default();
         loop {
             let to = [from.as_slice(), &[msg]].concat();
-            match self.kv.cas_or_create(key, &from, &to).await {
+            match self.kv.cas_or_create(log_key(key), &from, &to).await {
                 Err(error) if error.code == ErrorCode::PreconditionFailed => {
                     from = self.log(key).await?;
                 }

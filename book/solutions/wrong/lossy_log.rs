@@ -77,6 +77,11 @@ impl Handler for Server {
     }
 }
 
+/// The key under which the service stores a log. Without a prefix, a log could collide with a committed offset.
+fn log_key(key: &str) -> String {
+    format!("log-{key}")
+}
+
 /// The key under which the service stores a log's committed offset.
 fn committed_key(key: &str) -> String {
     format!("committed-{key}")
@@ -85,14 +90,14 @@ fn committed_key(key: &str) -> String {
 impl Server {
     /// Reads a key's log from the service. A message's offset is its index in the log.
     async fn log(&self, key: &str) -> Result<Vec<u64>> {
-        Ok(self.kv.read(key).await?.unwrap_or_default())
+        Ok(self.kv.read(log_key(key)).await?.unwrap_or_default())
     }
 
     /// Appends to a log. Any other append between the read and the write is lost.
     async fn append(&self, key: &str, msg: u64) -> Result<usize> {
         let mut log = self.log(key).await?;
         log.push(msg);
-        self.kv.write(key, &log).await?;
+        self.kv.write(log_key(key), &log).await?;
         Ok(log.len() - 1)
     }
 }
