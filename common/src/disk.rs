@@ -1,6 +1,8 @@
 //! A node's disk, which holds one value that survives a restart.
 
-use std::io::{self, BufWriter};
+use std::io::{self, BufWriter, Write};
+use std::panic::Location;
+use std::process;
 use std::sync::Arc;
 
 use serde::Serialize;
@@ -49,6 +51,18 @@ impl Disk {
         save().map_err(failed("save to the disk"))
     }
 
+    /// Like [`save`](Disk::save), but if that fails, prints the error and ends the process.
+    ///
+    /// Use this if you change your state first, and save it afterwards. After a failed save, your memory is then ahead
+    /// of your disk, and any later reply could acknowledge something that a restart would forget. Neither an error nor
+    /// a panic prevents that, because the node keeps running after both.
+    #[track_caller]
+    pub fn save_or_exit(&self, value: &impl Serialize) {
+        if let Err(error) = self.save(value) {
+            exit_after(&error);
+        }
+    }
+
     /// Overwrites the value without syncing it, as [`std::fs::write`] does. That is fast, but a
     /// crash soon afterwards may leave an older value, or a partly written one.
     pub fn write(&self, value: &impl Serialize) -> Result<()> {
@@ -76,6 +90,13 @@ impl Disk {
             }
         })
     }
+}
+
+#[track_caller]
+fn exit_after(error: &Error) -> ! {
+    // The node's log may be buffered, and a test harness captures `eprintln!`, so both would lose this line.
+    let _ = writeln!(io::stderr(), "error at {}: {}", Location::caller(), error.text);
+    process::exit(1)
 }
 
 fn failed(doing: &str) -> impl FnOnce(io::Error) -> Error {

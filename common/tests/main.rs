@@ -1,6 +1,7 @@
 //! All tests of a node that need no real process. They are one executable, to be linked only once.
 
 mod any_bytes;
+mod disk;
 mod errors;
 mod handler;
 mod kv;

@@ -1,20 +1,23 @@
 //! Tests of a node as a real process, with pipes. `protocol.rs` tests the content of replies.
 //!
-//! This program is both the tests and, if `RUN_AS_NODE` is set, the node.
+//! This program is both the tests and, if `RUN_AS_NODE` is set, the node that this variable names.
 
 #![expect(clippy::disallowed_methods, reason = "no process here is simulated")]
 
 mod server;
 
+use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
+use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, ExitCode, Stdio};
-use std::sync::mpsc::{Receiver, channel, sync_channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel, sync_channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use common::Host;
 use libtest_mimic::{Arguments, Trial};
 use server::Server;
+use server::keeper::Keeper;
 
 /// A generous timeout. A node that is silent for this long has failed.
 const PATIENCE: Duration = Duration::from_secs(300);
@@ -32,12 +35,21 @@ macro_rules! tests {
 }
 
 fn main() -> ExitCode {
-    if std::env::var_os("RUN_AS_NODE").is_some() {
-        return common::run::<Server>();
+    match std::env::var("RUN_AS_NODE").as_deref() {
+        Ok("keeper") => return common::run::<Keeper>(),
+        Ok("panics") => {
+            let _ = common::catch_panic(|| panic!("inside a handler"));
+            panic!("outside a handler");
+        }
+        Ok(_) => return common::run::<Server>(),
+        Err(_) => {}
     }
     let tests = tests![
         a_line_that_is_not_a_message_is_logged,
         after_a_panic_the_node_still_replies_to_reads,
+        a_panic_outside_a_handler_is_still_printed,
+        a_saved_value_survives_a_restart,
+        after_a_failed_save_a_node_replies_or_exits_as_it_has_chosen,
         an_unexpected_reply_is_dropped,
         when_stdin_closes_handlers_finish,
         when_stdin_closes_slow_handlers_are_stopped_in_time,
@@ -87,6 +99,39 @@ fn after_a_panic_the_node_still_replies_to_reads() {
     // The node logs one line. Rust's own message about a panic would be a second one.
     assert!(log.starts_with("the handler panicked at common/tests/server/mod.rs:"), "{log}");
     assert!(log.ends_with(": as asked, at 3\n") && log.lines().count() == 1, "{log}");
+}
+
+fn a_panic_outside_a_handler_is_still_printed() {
+    let output = node_command().env("RUN_AS_NODE", "panics").output().expect("this program");
+    let log = String::from_utf8_lossy(&output.stderr);
+    assert!(log.contains("outside a handler") && !log.contains("inside a handler"), "{log}");
+}
+
+fn a_saved_value_survives_a_restart() {
+    let disk = empty_folder("restart");
+    let holds_seven = said(r#"{"type":"ok","value":7,"in_reply_to":2}"#);
+    for request in [r#"{"type":"save","msg_id":2,"value":7}"#, r#"{"type":"load","msg_id":2}"#] {
+        let mut node = Process::keeper(&disk);
+        node.tell(request);
+        assert_eq!(node.line(), holds_seven);
+    }
+}
+
+fn after_a_failed_save_a_node_replies_or_exits_as_it_has_chosen() {
+    let disk = empty_folder("failed-save");
+    // A save starts by creating a file with this name.
+    fs::create_dir(disk.join("disk.new")).expect("a folder");
+    let mut node = Process::keeper(&disk);
+    node.tell(r#"{"type":"save","msg_id":2,"value":7}"#);
+    assert!(node.line().contains(r#""code":13,"text":"cannot save to the disk"#));
+
+    node.tell(r#"{"type":"save_or_exit","msg_id":3,"value":7}"#);
+    let log = read_to_end(node.child.stderr.take().expect("a piped stderr"));
+    assert_eq!(node.lines.recv_timeout(PATIENCE), Err(RecvTimeoutError::Disconnected));
+    assert_eq!(wait(&mut node.child).code(), Some(1));
+    let log = log.recv_timeout(PATIENCE).expect("the end of stderr");
+    assert!(log.starts_with("error at common/tests/server/keeper.rs:"), "{log}");
+    assert!(log.contains("cannot save to the disk") && log.contains("disk.json"), "{log}");
 }
 
 fn an_unexpected_reply_is_dropped() {
@@ -298,6 +343,13 @@ impl Process {
         Process::start().init()
     }
 
+    /// An initialised [`Keeper`] whose disk is the given folder.
+    fn keeper(disk: &Path) -> Process {
+        let mut command = node_command();
+        command.env("RUN_AS_NODE", "keeper").env(Host::DISK_VARIABLE, disk);
+        Process::of(command.spawn().expect("this program, once more")).init()
+    }
+
     fn init(mut self) -> Process {
         self.tell(INIT);
         assert_eq!(self.line(), said(r#"{"type":"init_ok","in_reply_to":1}"#));
@@ -346,6 +398,13 @@ impl Drop for Process {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
+}
+
+fn empty_folder(name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("disks").join(name);
+    let _ = fs::remove_dir_all(&folder);
+    fs::create_dir_all(&folder).expect("a folder");
+    folder
 }
 
 fn spawn() -> Child {

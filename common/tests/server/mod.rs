@@ -1,5 +1,7 @@
 //! A test server that uses every feature of a handler, and can also misbehave on request.
 
+pub mod keeper;
+
 use std::future::pending;
 use std::time::Duration;
 

@@ -208,7 +208,7 @@ impl Server {
     }
 
     fn save(&self, registers: &BTreeMap<u64, Register>) {
-        self.node.disk().save(registers).expect("a disk that works");
+        self.node.disk().save_or_exit(registers);
     }
 }
 

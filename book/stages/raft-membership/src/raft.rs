@@ -409,7 +409,7 @@ impl Raft {
     }
 
     fn save(&self) {
-        self.node.disk().save(&self.persistent).expect("a disk that works");
+        self.node.disk().save_or_exit(&self.persistent);
         // If two logs end with the same index and term, they are identical (§5.3), so their configurations must match.
         let key =
             format!("configuration at entry {} of term {}", self.last_index(), self.last_term());

@@ -368,7 +368,7 @@ impl Raft {
     }
 
     fn save(&self) {
-        self.node.disk().save(&self.persistent).expect("a disk that works");
+        self.node.disk().save_or_exit(&self.persistent);
     }
 
     pub fn role(&self) -> Role {

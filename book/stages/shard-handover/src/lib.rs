@@ -74,7 +74,7 @@ impl Handler for Server {
     type Response = Response;
 
     fn init(node: Node) -> Self {
-        let saved = node.disk().load().expect("the disk is readable");
+        let saved = node.disk().load().expect("a disk that works");
         let shards = Arc::new(Mutex::new(saved.unwrap_or_else(|| initial_shards(&node))));
         // A crash may have interrupted a handover.
         for index in 0..SHARDS {
@@ -114,7 +114,7 @@ impl Handler for Server {
                 Response::MoveOk
             }
         };
-        self.node.disk().save(&*shards)?;
+        self.node.disk().save_or_exit(&*shards);
         Ok(response)
     }
 

@@ -23,7 +23,7 @@ pub struct Entry {
 
 impl Log {
     pub fn load(node: Node) -> Self {
-        let entries = node.disk().load().expect("the disk should be readable");
+        let entries = node.disk().load().expect("a disk that works");
         Log { node, entries: entries.unwrap_or_default() }
     }
 
@@ -34,7 +34,7 @@ impl Log {
     /// Adds or replaces a transaction's entry, and saves the log.
     pub fn save(&mut self, id: TxnId, keys: &[Key], outcome: Option<Outcome>) {
         self.entries.insert(id, Entry { keys: keys.to_vec(), outcome });
-        self.node.disk().save(&self.entries).expect("the disk should be writable");
+        self.node.disk().save_or_exit(&self.entries);
     }
 
     /// Removes a finished transaction, but doesn't save the log. After a crash, recovery may finish the transaction

@@ -1,0 +1,18 @@
+//! The disk of a node that is not a process. `stdio.rs` tests the file of a real one.
+
+use common::Transcript;
+
+use crate::server::keeper::Keeper;
+
+#[test]
+fn a_load_returns_what_was_last_saved_or_written() {
+    let transcript = Transcript::new::<Keeper>(1)
+        .request("c1", r#"{"type":"init","node_id":"n1","node_ids":["n1"]}"#)
+        .request("c1", r#"{"type":"load"}"#)
+        .request("c1", r#"{"type":"save","value":1}"#)
+        .request("c1", r#"{"type":"write","value":2}"#)
+        .request("c1", r#"{"type":"save_or_exit","value":3}"#)
+        .request("c1", r#"{"type":"save","value":"not a number"}"#)
+        .finish();
+    insta::assert_snapshot!(transcript);
+}
