@@ -75,6 +75,8 @@ fn a_bug_breaks_the_rule_that_forbids_it() {
         (raft(&[VoteNotSaved]), RESTARTED_VOTER),
         (raft(&[PreVote, VoteNotSaved]), RESTARTED_VOTER),
         (raft(&[Lease, VoteNotSaved]), RESTARTED_VOTER),
+        (raft(&[HalfIsMajority]), "half_of_the_votes_elect_no_leader"),
+        (raft(&[HalfIsMajority]), "half_of_the_nodes_commit_nothing"),
         (raft(&[StaleLogMayLead]), "a_candidate_without_a_committed_transaction_loses"),
         (raft(&[LongerLogWins]), "a_later_term_beats_a_higher_index"),
         (raft(&[TruncatesAtEveryAppend]), "a_follower_keeps_what_it_has_acknowledged"),

@@ -26,6 +26,10 @@ pub enum Twist {
     // Bugs.
     ReadsFromAnyCopy,
     MajorityTooSmall,
+    /// With an odd number of nodes, this makes no difference.
+    HalfIsMajority,
+    /// The leader applies an entry only once it has committed a later one.
+    CommitsOneBehind,
     AnswersBeforeMajority,
     DeposedLeaderReportsFailure,
     RetriesWithNewId,

@@ -143,7 +143,11 @@ impl Replica {
 
     fn majority(&self) -> usize {
         let nodes = self.voters.names.len();
-        if self.twists.has(MajorityTooSmall) { (nodes / 2).max(1) } else { nodes / 2 + 1 }
+        match nodes {
+            _ if self.twists.has(MajorityTooSmall) => (nodes / 2).max(1),
+            _ if self.twists.has(HalfIsMajority) => nodes.div_ceil(2),
+            _ => nodes / 2 + 1,
+        }
     }
 
     /// The position of the end of the log, if it is cut as close to `length` entries as it can be.
@@ -484,7 +488,7 @@ impl Replica {
                 && (is_current || self.twists.has(Figure8))
         };
         if let Some(length) = (self.applied + 1..=self.length()).rfind(is_committed) {
-            self.apply_up_to(length);
+            self.apply_up_to(length - usize::from(self.twists.has(CommitsOneBehind)));
         }
     }
 
