@@ -7,6 +7,7 @@ use std::sync::Arc;
 use book_runs::policies;
 use book_runs::servers::named;
 use common::{Handler, Mutex, Node, Result};
+use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 
 use super::Table;
@@ -54,6 +55,7 @@ pub fn add(table: &mut Table) {
     table.wrong("sends all again after a missed heartbeat", node(&[Heartbeat]));
     table.wrong("sends all that it has after a change", node(&[Everything, OnlyIfChanged]));
     table.wrong("gives up after 60 s", node(&[Tries(55)]));
+    table.large("queues at most 100 values for a peer", with_bounded_queues());
 
     table.challenge("broadcast-overload");
     table.right("a batch for each peer, twice a second", named("batches"));
@@ -91,6 +93,11 @@ pub fn add(table: &mut Table) {
     table.right("saves, and retries each value", node(&[Tries(usize::MAX), Saves, NoRelay]));
     table.wrong("retries each value, as in 3c", node(&[Tries(usize::MAX)]));
     table.wrong("saves, and gives up after thirty attempts", node(&[Tries(30), Saves, NoRelay]));
+    table.large("saves, and queues at most 100 values", node(&[Queues(200), Saves, Bounded]));
+}
+
+pub fn with_bounded_queues() -> Program {
+    twisted::<Broadcast, Twist>(&[Queues(200), Bounded])
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -127,6 +134,8 @@ enum Twist {
     ClearsAfterAck,
     OneAckForAll,
     DropsDeadPeers,
+    /// A queue holds at most 100 values.
+    Bounded,
     OnlyIfChanged,
 }
 
@@ -299,6 +308,9 @@ impl Broadcast {
         match self.twists.first() {
             OneQueue => state.one_queue.extend(new.iter().map(|value| (peer.clone(), *value))),
             _ => state.queues.entry(peer.clone()).or_default().extend(new),
+        }
+        if self.twists.has(Bounded) {
+            state.queues.values_mut().for_each(|queue| queue.truncate(100));
         }
         let is_sending = replace(&mut state.is_sending, true);
         match self.twists.first() {

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::Path;
+use std::time::Duration;
 
 use book_check::Book;
 use book_runs::mutations;
@@ -18,9 +19,12 @@ use world::plan::scenario::ScenarioFile;
 use super::design::twisted;
 use super::detectors::{gives_up_on_peers, grows_its_timeout};
 use super::raft::Twist::{self, *};
+use super::registers::Twist::{Abd, HalfSuffices, Paxos};
+use super::saboteurs::{Act, Saboteur, When, sabotaged};
 use super::transactions::retries_every_few_seconds;
 use super::{
-    Is, Solution, commit, consensus, electives, races, raft, shards, solutions, store, sweep,
+    Is, Solution, backup, broadcast, commit, consensus, counter, electives, logs, races, raft,
+    registers, shards, solutions, store, sweep,
 };
 
 fn checkpoints(challenge: &str) -> Vec<Checkpoint> {
@@ -41,7 +45,12 @@ fn starting_server(challenge: &str) -> Program {
         "kafka-5b" | "kafka-5c" => named("kafka-5a"),
         "txn-6b" | "txn-6c" => retries_every_few_seconds(),
         "causal-broadcast" => named("broadcast-3c"),
+        "broadcast-overload" => broadcast::with_bounded_queues(),
+        "counter" => counter::numbers_its_reads(),
         "paxos" => named("quorum"),
+        "backup-sync" | "raft-sessions" => rejects_clients_at_n2(challenge),
+        "raft-dedup" => twisted::<raft::Server, Twist>(&[CommitsOneBehind, AppliesDuplicates]),
+        "percolator" => commit::checks_the_oldest_version(),
         "backup-views" => named("backup-sync"),
         "raft-log" => named("raft-replication"),
         "raft-leadership" => named("raft-dedup"),
@@ -52,52 +61,86 @@ fn starting_server(challenge: &str) -> Program {
     }
 }
 
+/// Our stage, except that one node rejects every client's request.
+fn rejects_clients_at_n2(challenge: &str) -> Program {
+    let (act, when) = (Act::Reject { code: 11 }, When::From(Duration::ZERO));
+    let saboteur = Saboteur { act, when, kind: None, node: Some("n2".to_owned()) };
+    sabotaged(&named(challenge), Some(saboteur)).0
+}
+
 /// For each checkpoint but the last, a server that has only the rules so far.
-fn partial_servers(challenge: &str) -> Option<Vec<Program>> {
+pub fn partial_servers(challenge: &str) -> Vec<Program> {
     let raft = twisted::<raft::Server, Twist>;
-    Some(Vec::from(match challenge {
-        "kafka-5b" | "kafka-5c" | "txn-6b" | "txn-6c" | "causal-broadcast" => return Some(vec![]),
-        "heartbeat" => return Some(vec![grows_its_timeout(challenge)]),
-        "heartbeat-gossip" => {
-            return Some(vec![
-                mutations::named("heartbeat-equal-counter"),
-                mutations::named("heartbeat-own-counter"),
-                gives_up_on_peers(challenge),
-                grows_its_timeout(challenge),
-            ]);
+    let registers = twisted::<registers::Server, registers::Twist>;
+    match challenge {
+        "kafka-5b" | "kafka-5c" => vec![logs::gives_up_after_ten_conflicts()],
+        "heartbeat" => vec![grows_its_timeout(challenge)],
+        "heartbeat-gossip" => vec![
+            mutations::named("heartbeat-equal-counter"),
+            mutations::named("heartbeat-own-counter"),
+            gives_up_on_peers(challenge),
+            grows_its_timeout(challenge),
+        ],
+        "backup-async" => {
+            let [first, second] = backup::partial_async_servers();
+            vec![first, second, rejects_clients_at_n2(challenge)]
         }
-        "raft-election" => {
-            return Some(vec![
-                raft(&[KeepsVoteInNewTerm, NoForwarding, NoDisk]),
-                raft(&[NoHeartbeats, NoForwarding, NoDisk]),
-                raft(&[NoHeartbeats, NoForwarding]),
-            ]);
+        "backup-views" => {
+            let [first, second] = backup::partial_view_servers();
+            vec![first, second, rejects_clients_at_n2(challenge)]
         }
-        "backup-async" => super::backup::partial_async_servers(),
-        "backup-views" => super::backup::partial_view_servers(),
-        "quorum" => [store::without_replication(), mutations::named("quorum-no-write-back")],
-        "paxos" => ["paxos-no-promise", "paxos-no-save"].map(mutations::named),
-        "raft-replication" => {
-            [raft(&[AnswersBeforeMajority, StaleLogMayLead]), mutations::named("raft-stale-leader")]
-        }
-        "raft-log" => [
+        "quorum" => vec![
+            store::without_replication(),
+            mutations::named("quorum-no-write-back"),
+            rejects_clients_at_n2(challenge),
+            registers(&[Abd, HalfSuffices]),
+        ],
+        "paxos" => vec![
+            mutations::named("paxos-no-promise"),
+            mutations::named("paxos-no-save"),
+            rejects_clients_at_n2(challenge),
+            registers(&[Paxos, HalfSuffices]),
+        ],
+        "raft-election" => vec![
+            raft(&[KeepsVoteInNewTerm, NoForwarding, NoDisk]),
+            raft(&[NoHeartbeats, NoForwarding, NoDisk]),
+            raft(&[NoHeartbeats, NoForwarding]),
+            raft(&[HalfIsMajority, Claims]),
+        ],
+        "raft-replication" => vec![
+            raft(&[AnswersBeforeMajority, StaleLogMayLead]),
+            mutations::named("raft-stale-leader"),
+            raft(&[CommitsOneBehind, AppliesDuplicates]),
+        ],
+        "raft-log" => vec![
             raft(&[NeverStepsBack, KeepsConflictingEntries, Claims]),
             raft(&[KeepsConflictingEntries, Claims]),
+            raft(&[CommitsOneBehind, AppliesDuplicates]),
         ],
-        "raft-leadership" => [raft(&[CheckQuorum]), raft(&[CheckQuorum, PreVote, GrantsEveryPoll])],
-        "raft-reads" => [raft(&[LeaderReadsLocally]), mutations::named("raft-local-reads")],
-        "raft-snapshots" => [
+        "raft-leadership" => vec![
+            raft(&[CheckQuorum]),
+            raft(&[CheckQuorum, PreVote, GrantsEveryPoll]),
+            raft(&[CheckQuorum, PreVote, NoForwarding]),
+        ],
+        "raft-reads" => vec![
+            raft(&[LeaderReadsLocally]),
+            mutations::named("raft-local-reads"),
+            raft(&[ReadIndex, NoForwarding]),
+        ],
+        "raft-snapshots" => vec![
             raft(&[Snapshots(4), Sessions, SnapshotNeverSent, RestartIgnoresSnapshot]),
             raft(&[Snapshots(4), Sessions, SnapshotNeverSent]),
+            raft(&[Snapshots(4), Sessions, NoForwarding]),
         ],
-        "raft-membership" => [
+        "raft-membership" => vec![
             raft(&[SingleServerChanges, AcknowledgesWithoutChange]),
             mutations::named("raft-direct-switch"),
+            raft(&[SingleServerChanges, EmptyEntryPerTerm, NoForwarding]),
         ],
-        "shard-routing" => shards::partial_servers(),
-        "two-phase-commit" => commit::partial_servers(),
-        _ => return None,
-    }))
+        "shard-routing" => shards::partial_servers().into(),
+        "two-phase-commit" => commit::partial_servers().into(),
+        _ => vec![],
+    }
 }
 
 /// The correct servers for a challenge, other than our stage.
@@ -124,10 +167,12 @@ fn a_server_with_the_rules_so_far_reaches_its_checkpoint_but_not_the_next() {
     let mut surprises = vec![];
     for (challenge, _) in STAGES {
         let checkpoints = checkpoints(challenge);
-        let Some(partial) = partial_servers(challenge) else {
-            assert_eq!(checkpoints, [], "{challenge} needs partial servers");
+        let partial = partial_servers(challenge);
+        let needed = checkpoints.len().saturating_sub(1);
+        assert_eq!(partial.len(), needed, "the number of partial servers for {challenge}");
+        if checkpoints.is_empty() {
             continue;
-        };
+        }
         let servers =
             [starting_server(challenge)].into_iter().chain(partial).chain([named(challenge)]);
         for (expected, server) in servers.enumerate() {
@@ -148,7 +193,7 @@ fn a_shrunk_checkpoint_fails_with_its_server_and_passes_with_correct_ones() {
     book_runs::workloads::define_all();
     let mut surprises = vec![];
     for (challenge, _) in STAGES {
-        let servers = partial_servers(challenge).into_iter().flatten();
+        let servers = partial_servers(challenge);
         let servers = [starting_server(challenge)].into_iter().chain(servers);
         for (server, checkpoint) in servers.zip(checkpoints(challenge)) {
             let scenario = ScenarioFile::open(&checkpoint.path).unwrap();
@@ -220,7 +265,8 @@ fn unseen_bugs_reach_every_checkpoint() {
     assert!(caught.is_empty(), "{caught:#?}");
 }
 
-/// A scenario inherits no flags. Without these, a node could call a service, or deny that a written key exists.
+/// A scenario inherits no flags. Without these, a node could call a service, alter a reply, or deny that a written
+/// key exists.
 #[test]
 fn checkpoints_forbid_the_shortcuts_that_their_challenge_forbids() {
     for (challenge, _) in STAGES {
@@ -229,6 +275,7 @@ fn checkpoints_forbid_the_shortcuts_that_their_challenge_forbids() {
             let scenario = fs::read_to_string(&path).unwrap();
             let sets = |key| scenario.contains(&format!("\n{key} = true\n"));
             assert_eq!(sets("no-services"), flags.contains("--no-services"), "{}", path.display());
+            assert_eq!(sets("strict"), flags.contains("--strict"), "{}", path.display());
             if flags.contains("-w lin-kv") {
                 assert!(sets("no-cas") || sets("consensus"), "{}", path.display());
             }

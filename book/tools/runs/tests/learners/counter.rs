@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
 
 use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
+use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 
 use super::Table;
@@ -32,6 +34,11 @@ pub fn add(table: &mut Table) {
     table.unseen("adds again after any error", node(&[OneKey, RetriesAll]));
 }
 
+/// A counter whose reads start with a write that another node may have made before.
+pub fn numbers_its_reads() -> Program {
+    twisted::<Counter, Twist>(&[OneKey, NumbersReads])
+}
+
 #[derive(Clone, Copy, PartialEq)]
 enum Twist {
     OneKey,
@@ -47,6 +54,8 @@ enum Twist {
     RetriesAll,
     PlainReads,
     ReadsByCas,
+    /// Before a read, a node writes the number of its reads to a key that all nodes share.
+    NumbersReads,
     NoLock,
     ZeroesLate,
     OneCount,
@@ -74,6 +83,7 @@ struct Counter {
     store: Store,
     twists: Twists<Twist>,
     counts: Arc<Mutex<BTreeMap<String, u64>>>,
+    reads: Arc<AtomicI64>,
     writing: Arc<tokio::sync::Mutex<()>>,
 }
 
@@ -83,7 +93,8 @@ impl Handler for Counter {
 
     fn init(node: Node) -> Self {
         let (store, twists) = (Store(node.clone(), "seq-kv"), Twists::of_this_node());
-        let this = Counter { node, store, twists, counts: Arc::default(), writing: Arc::default() };
+        let (counts, reads, writing) = Default::default();
+        let this = Counter { node, store, twists, counts, reads, writing };
         match twists.first() {
             Flushes => this.node.spawn(this.clone().flush()),
             Gossips => this.node.spawn(this.clone().gossip()),
@@ -160,7 +171,9 @@ impl Counter {
             OwnKey => [self.node.peers(), &[self.name()]].concat(),
             _ => return Ok(self.counts.lock().values().sum()),
         };
-        if !self.twists.has(PlainReads) {
+        if self.twists.has(NumbersReads) {
+            self.store.write("fresh", self.reads.fetch_add(1, Ordering::Relaxed)).await?;
+        } else if !self.twists.has(PlainReads) {
             self.store.write("fresh", self.node.random_range(0..i64::MAX)).await?;
         }
         let mut sum = 0;

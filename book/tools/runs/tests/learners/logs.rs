@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
+use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 
 use super::Table;
@@ -37,7 +38,7 @@ pub fn add(table: &mut Table) {
     table.wrong("each node has logs of its own", node(&[Memory]));
     table.wrong("commits stay on one node", node(&[Lists, CommitsStay]));
     table.wrong("reads and writes the list, under a lock on each node", node(&[Lists, Locks]));
-    table.wrong("tries its compare-and-set once", node(&[Lists, OneTry]));
+    table.wrong("tries its compare-and-set once", node(&[Lists, Attempts(1)]));
     table.wrong("a count and cells; a poll jumps over a gap", node(&[Cells, JumpsGaps]));
     table.wrong(
         "the same, and acknowledges before it stores",
@@ -60,6 +61,10 @@ pub fn add(table: &mut Table) {
     table.large("a list in lin-kv, as in 5b", node(&[Lists]));
 }
 
+pub fn gives_up_after_ten_conflicts() -> Program {
+    twisted::<Logs, Twist>(&[Lists, Attempts(10)])
+}
+
 #[derive(Clone, Copy, PartialEq)]
 enum Twist {
     Memory,
@@ -72,7 +77,8 @@ enum Twist {
     OneLeader,
     AcknowledgesLength,
     Locks,
-    OneTry,
+    /// How often a node tries its compare-and-set.
+    Attempts(usize),
     WritesBehind,
     Sequential,
     Copies,
@@ -233,7 +239,7 @@ impl Logs {
 
     async fn append_to_list(&self, key: &str, msg: u64) -> Result<u64> {
         let lock = if self.twists.has(Locks) { Some(self.appending.lock().await) } else { None };
-        loop {
+        for attempt in 1.. {
             let from: Vec<u64> = self.store.read(key).await?.unwrap_or_default();
             let (offset, to) = (from.len() as u64, [&from[..], &[msg]].concat());
             if lock.is_some() {
@@ -242,10 +248,11 @@ impl Logs {
             if self.store.cas(key, from, to).await? {
                 return Ok(offset);
             }
-            if self.twists.has(OneTry) {
-                return Err(Error::new(ErrorCode::PreconditionFailed, "the log has changed"));
+            if self.twists.has(Attempts(attempt)) {
+                break;
             }
         }
+        Err(Error::new(ErrorCode::PreconditionFailed, "the log has changed"))
     }
 
     async fn poll(&self, offsets: Offsets) -> Result<BTreeMap<String, Entries>> {

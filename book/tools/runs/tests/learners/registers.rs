@@ -37,6 +37,8 @@ pub enum Twist {
     /// An operation that changes nothing has no second phase.
     SkipsUnchanged,
     MinoritySuffices,
+    /// With an odd number of nodes, this makes no difference.
+    HalfSuffices,
     WaitsForAll,
     // Correct variations.
     /// A proposer whose first phase fails tries again after a random backoff.
@@ -219,6 +221,7 @@ impl Server {
         match registers.len() {
             count if self.twists.has(WaitsForAll) => count == nodes,
             count if self.twists.has(MinoritySuffices) => count >= nodes / 2,
+            count if self.twists.has(HalfSuffices) => count >= nodes.div_ceil(2),
             count => count > nodes / 2,
         }
     }

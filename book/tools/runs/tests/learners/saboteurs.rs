@@ -11,14 +11,14 @@ use std::time::Duration;
 use book_runs::servers::{STAGES, named};
 use common::{Message, Mutex, Output};
 use runner::cluster::tasks::Program;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use tokio::time::Instant;
 use workbench::Stage;
 use workbench::challenge::read_challenges;
 use workbench::options::Options;
 use workbench::sweep::judge_seed;
 
-/// What a saboteur does with a client's request. The node never sees it.
+/// What a saboteur does with a client's request. The node sees it only if the saboteur alters the result.
 #[derive(Debug, Clone, Copy)]
 pub enum Act {
     Reject {
@@ -27,10 +27,21 @@ pub enum Act {
     Hang,
     /// Replies with the type that acknowledges another kind of request.
     ReplyWithAnotherType,
+    /// Empties each field of a successful reply: a list becomes `[]`, a map `{}`, and anything else `null`.
+    EmptyResult,
+    /// Removes the last element of each list or map in a successful reply's fields.
+    PartialResult,
 }
 
+/// The acts that keep a request from succeeding.
 pub const ACTS: [Act; 4] =
     [Act::Reject { code: 11 }, Act::Hang, Act::ReplyWithAnotherType, Act::Reject { code: 22 }];
+
+/// The acts that send a reply which no correct server would send. Unlike an error, that is wrong even at a follower.
+const WRONG_REPLIES: [Act; 3] = [Act::EmptyResult, Act::PartialResult, Act::ReplyWithAnotherType];
+
+/// The fields of a reply that aren't part of its result.
+const HEADER: [&str; 3] = ["type", "msg_id", "in_reply_to"];
 
 /// When a saboteur acts, measured from the start of the run.
 #[derive(Debug, Clone, Copy)]
@@ -57,6 +68,8 @@ pub struct Seen {
     start: Option<Instant>,
     kinds: BTreeSet<String>,
     requests: u64,
+    /// The client and the `msg_id` of each request whose result is to be altered.
+    to_alter: BTreeSet<(String, String)>,
     has_acted: bool,
 }
 
@@ -74,6 +87,10 @@ impl When {
 /// Puts `saboteur` in front of `server`. Without a saboteur, only observes the clients' requests.
 pub fn sabotaged(server: &Program, saboteur: Option<Saboteur>) -> (Program, Arc<Mutex<Seen>>) {
     let seen = Arc::new(Mutex::new(Seen::default()));
+    let server = match &saboteur {
+        Some(Saboteur { act, .. }) => altering_results(server, *act, seen.clone()),
+        None => server.clone(),
+    };
     let shared = seen.clone();
     let program = server.filtered(move |message, send| {
         if !message.src.starts_with('c') {
@@ -96,18 +113,63 @@ pub fn sabotaged(server: &Program, saboteur: Option<Saboteur>) -> (Program, Arc<
         }) else {
             return Some(message);
         };
-        seen.has_acted = true;
         let other = seen.kinds.iter().find(|other| *other != kind).map_or("other", String::as_str);
         let mut reply = match act {
             Act::Reject { code } => json!({"type": "error", "code": code, "text": "sabotaged"}),
-            Act::Hang => return None,
+            Act::Hang => {
+                seen.has_acted = true;
+                return None;
+            }
             Act::ReplyWithAnotherType => json!({"type": format!("{other}_ok")}),
+            Act::EmptyResult | Act::PartialResult => {
+                seen.to_alter.insert((message.src.clone(), body["msg_id"].to_string()));
+                return Some(message);
+            }
         };
+        seen.has_acted = true;
         reply["in_reply_to"] = body["msg_id"].clone();
         send(Output::Message(Message::new(&message.dest, &message.src, &reply).unwrap()));
         None
     });
     (program, seen)
+}
+
+/// Alters the successful replies of `server` to the requests in `seen.to_alter`.
+fn altering_results(server: &Program, act: Act, seen: Arc<Mutex<Seen>>) -> Program {
+    server.altered(move |output| {
+        let Output::Message(message) = &output else { return output };
+        let mut seen = seen.lock();
+        if seen.to_alter.is_empty() || !message.dest.starts_with('c') {
+            return output;
+        }
+        let original: Map<String, Value> = serde_json::from_str(message.body.get()).unwrap();
+        let request = (message.dest.clone(), original["in_reply_to"].to_string());
+        let is_success = original["type"].as_str().is_some_and(|kind| kind.ends_with("_ok"));
+        if !seen.to_alter.remove(&request) || !is_success {
+            return output;
+        }
+
+        let mut reply = original.clone();
+        for (_, value) in reply.iter_mut().filter(|(name, _)| !HEADER.contains(&name.as_str())) {
+            alter(value, act);
+        }
+        seen.has_acted |= reply != original;
+        Output::Message(Message::new(&message.src, &message.dest, &reply).unwrap())
+    })
+}
+
+fn alter(result: &mut Value, act: Act) {
+    match (act, result) {
+        (Act::EmptyResult, Value::Array(list)) => list.clear(),
+        (Act::EmptyResult, Value::Object(map)) => map.clear(),
+        (Act::EmptyResult, other) => *other = Value::Null,
+        (Act::PartialResult, Value::Array(list)) => drop(list.pop()),
+        (Act::PartialResult, Value::Object(map)) => {
+            let last = map.keys().next_back().cloned();
+            map.retain(|key, _| Some(key) != last.as_ref());
+        }
+        _ => {}
+    }
 }
 
 /// Every challenge's name, flags and correct server. A challenge without a stage gets the last stage of its workload.
@@ -192,6 +254,54 @@ fn no_sabotaged_stage_passes_its_challenge() {
 #[ignore = "takes minutes: for whoever changes a check or a challenge"]
 fn no_saboteur_passes_a_whole_challenge() {
     assert_eq!((1..=3).map(|seed| unnoticed(seed, 1, |_| ())).collect::<String>(), "");
+}
+
+/// Describes each saboteur whose wrong replies pass the sweep of a challenge. It acts at all nodes, or only at n1.
+fn unnoticed_wrong_replies(name: &str, flags: &str, server: &Program) -> String {
+    let options: Options = format!("{flags} --draw").parse().unwrap();
+    let (observed, seen) = sabotaged(server, None);
+    judge_seed(&observed, &options, 1);
+    let kinds = seen.lock().kinds.clone();
+
+    let mut unnoticed = String::new();
+    for kind in kinds {
+        for node in [None, options.nodes.iter().nth(1).map(str::to_owned)] {
+            for act in WRONG_REPLIES {
+                let (kind, node) = (Some(kind.clone()), node.clone());
+                let saboteur = Saboteur { act, when: When::From(Duration::ZERO), kind, node };
+                if passes_despite(&saboteur, server, &options) {
+                    unnoticed += &format!("{name}: {saboteur:?}\n");
+                }
+            }
+        }
+    }
+    unnoticed
+}
+
+/// Whether `saboteur` has had an effect, and yet all runs of a sweep are valid.
+fn passes_despite(saboteur: &Saboteur, server: &Program, options: &Options) -> bool {
+    let (program, seen) = sabotaged(server, Some(saboteur.clone()));
+    let mut has_acted = false;
+    for seed in super::WATCHED {
+        if !judge_seed(&program, options, seed).is_valid() {
+            return false;
+        }
+        has_acted |= seen.lock().has_acted;
+        // A reply such as `write_ok` has no result to alter.
+        if !has_acted && seed == 3 {
+            return false;
+        }
+    }
+    true
+}
+
+#[test]
+fn an_empty_partial_or_mistyped_reply_fails_every_challenge() {
+    let mut unnoticed = String::new();
+    for (name, flags, server) in challenges() {
+        unnoticed += &unnoticed_wrong_replies(&name, &flags, &server);
+    }
+    assert_eq!(unnoticed, "");
 }
 
 /// Describes each server that passes a sweep although it serves rarely, or only in the last second of its challenge.

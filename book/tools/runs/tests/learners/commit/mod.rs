@@ -114,6 +114,11 @@ pub fn partial_servers() -> [Program; 2] {
     [with(&[DecisionLog, CommitsKeyByKey, NoRecovery]), with(&[DecisionLog, NoRecovery])]
 }
 
+/// A server for `percolator` whose bug needs a key with several versions.
+pub fn checks_the_oldest_version() -> Program {
+    twisted::<locks::Server, Twist>(&[Snapshots, ChecksOldestVersion])
+}
+
 fn table() -> Table {
     let mut table = Table::default();
     add_two_phase_commit(&mut table);

@@ -148,6 +148,17 @@ impl Program {
         Program { start, server: None, ..self.clone() }
     }
 
+    /// A copy whose nodes' output passes through `alter`. Tests use this to sabotage a correct server.
+    #[doc(hidden)]
+    pub fn altered(&self, alter: impl Fn(Output) -> Output + Send + Sync + 'static) -> Program {
+        let (start, alter) = (self.start.clone(), Arc::new(alter));
+        let start = Arc::new(move |outbox: Outbox, seed| {
+            let alter = alter.clone();
+            start(Box::new(move |output| outbox(alter(output))), seed)
+        });
+        Program { start, server: None, ..self.clone() }
+    }
+
     /// Whether any node of this server type has used the given system feature in any simulation.
     pub fn has_used(&self, used: Use) -> bool {
         self.uses.contains(used)
