@@ -2,12 +2,14 @@
 
 mod captions;
 mod commands;
+mod exercises;
 mod next_page;
 mod notes;
 mod numbers;
 pub mod redirects;
 mod rendered;
 pub mod shell;
+mod your_turn;
 
 use crate::page::{self, Fault};
 use crate::repository::{PAGES, Repository};
@@ -33,7 +35,10 @@ pub fn faults(page: &str, repository: &Repository) -> Result<Vec<Fault>, String>
 
     let mut earlier = String::new();
     if let Some(name) = page.strip_prefix(PAGES).filter(|_| page != SUMMARY) {
-        faults.extend(numbers::faults(name.trim_end_matches(".md"), &parts, repository)?);
+        let stem = name.trim_end_matches(".md");
+        faults.extend(numbers::faults(stem, &parts, repository)?);
+        faults.extend(your_turn::faults(stem, &text, repository));
+        faults.extend(exercises::faults(&text));
         let summary = repository.read(SUMMARY)?;
         faults.extend(next_page::fault(name, &text, &summary));
         let chapters = rendered::links(&summary);
@@ -47,4 +52,15 @@ pub fn faults(page: &str, repository: &Repository) -> Result<Vec<Fault>, String>
     faults.sort();
     faults.dedup();
     Ok(faults)
+}
+
+/// The text from the first heading that starts with `heading` to the next heading of the second level.
+fn section<'a>(text: &'a str, heading: &str) -> Option<&'a str> {
+    let (_, rest) = text.split_once(&format!("\n{heading}"))?;
+    Some(rest.split_once("\n## ").map_or(rest, |(section, _)| section))
+}
+
+/// The number of the first line that starts with `start`, counting from 1.
+fn line_of(text: &str, start: &str) -> usize {
+    1 + text.lines().position(|line| line.starts_with(start)).unwrap_or_default()
 }

@@ -137,3 +137,43 @@ fn commands_are_checked_in_every_document_of_ours() {
     assert!(check("echo/docs/notes.md").unwrap_err().starts_with("echo/docs/notes.md:2: "));
     check("target/notes.md").unwrap();
 }
+
+#[test]
+fn only_a_table_or_code_may_follow_the_goal() {
+    let with = |text: &str| with_page(&format!("# Page\n\n## Your turn\n\n{text}\n"));
+    with("`send` sends.\n\nYou're done when it passes:\n\n```sh\nls\n```\n\n| a |\n|---|")
+        .accepted();
+    with("You're done when it passes.\n\n<details>\n\nA hint.\n\n</details>\n\nMore.").accepted();
+    with("You're done when it passes.\n\n`send` sends.")
+        .fails_with(":3: move this paragraph above \"You're done when\": `send` sends.");
+    with("`send` sends.").fails_with(":3: state the goal");
+}
+
+#[test]
+fn every_checkpoint_needs_a_hint() {
+    let with = |list: &str, hints: &str| {
+        with_page(&format!(
+            "# Page\n\n## Your turn\n\n{list}\n\nYou're done when it passes.\n\n\
+             <details><summary>Hint: if you miss a checkpoint</summary>\n\n{hints}\n\n</details>\n"
+        ))
+        .with("workbench/checkpoints/page/1-one.toml", "")
+        .with("workbench/checkpoints/page/2-two.toml", "")
+    };
+    let list = "1. **One.** Start.\n2. **Two.** Finish.";
+    with(list, "- **One.** Save.\n- **Two.** Load.").accepted();
+    with(list, "- **Two.** Load.").fails_with(":3: add a hint that starts with **One.**");
+    with("1. **One.** Start.", "- **One.** Save.").fails_with(":3: list each checkpoint");
+}
+
+#[test]
+fn an_exercise_that_edits_our_stage_says_how_to_undo_that_outside_its_solution() {
+    let with = |task: &str| {
+        with_page(&format!(
+            "# Page\n\n## Exercises\n\n**1. Edit.** {task}\n\n\
+             <details>\n\nRun `git restore echo`.\n\n</details>\n"
+        ))
+    };
+    with("Finish with `git restore echo`.").accepted();
+    with("Start with `make new`.").accepted();
+    with("Remove a line.").fails_with(":5: only the solution undoes this exercise");
+}
