@@ -3,26 +3,23 @@
 use echo::Server;
 use workbench::Transcript;
 
-const INIT: &str = r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#;
-
-/// The transcript of a node whose client sends these bodies, one after another.
-fn conversation(bodies: &[&str]) -> String {
-    let ask =
-        |node: Transcript, body| node.send(&format!(r#"{{"src":"c1","dest":"n1","body":{body}}}"#));
-    let node = Transcript::new::<Server>(1).send(INIT);
-    bodies.iter().fold(node, ask).finish()
+/// A node that has answered `init`.
+fn start() -> Transcript {
+    Transcript::new::<Server>(1).send(
+        r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#,
+    )
 }
 
 #[test]
 fn any_value_is_echoed_unchanged() {
-    let transcript = conversation(&[
-        r#"{"type":"echo","msg_id":2,"echo":"Please echo 35"}"#,
-        r#"{"type":"echo","msg_id":3,"echo":null}"#,
-        r#"{"type":"echo","msg_id":4,"echo":{"list":[true,[],{"deep":[[[{}]]]}],"text":"\u00e9\n\"é\""}}"#,
-        r#"{"type":"echo","msg_id":5,"echo":[0.1,-0.0,1e-7,2.5e300,5e-324,0.30000000000000004]}"#,
-        r#"{"type":"echo","msg_id":6,"echo":[9007199254740993,-9223372036854775808,18446744073709551615]}"#,
-        r#"{"type":"echo","msg_id":7,"echo":[1.10,1E2,123456789012345678901234567890,-18446744073709551617]}"#,
-    ]);
+    let transcript = start()
+        .send(r#"{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":2,"echo":"Please echo 35"}}"#)
+        .send(r#"{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":3,"echo":null}}"#)
+        .send(r#"{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":4,"echo":{"list":[true,[],{"deep":[[[{}]]]}],"text":"\u00e9\n\"é\""}}}"#)
+        .send(r#"{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":5,"echo":[0.1,-0.0,1e-7,2.5e300,5e-324,0.30000000000000004]}}"#)
+        .send(r#"{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":6,"echo":[9007199254740993,-9223372036854775808,18446744073709551615]}}"#)
+        .send(r#"{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":7,"echo":[1.10,1E2,123456789012345678901234567890,-18446744073709551617]}}"#)
+        .finish();
     insta::assert_snapshot!(transcript);
 }
 
@@ -34,12 +31,12 @@ fn floats_are_echoed_exactly() {
         .map(|index| f64::from_bits(index * step))
         .filter(|float| float.is_finite())
         .collect();
-    let bodies: Vec<String> = floats
-        .iter()
-        .map(|float| format!(r#"{{"type":"echo","msg_id":2,"echo":{float:e}}}"#))
-        .collect();
-    let bodies: Vec<&str> = bodies.iter().map(String::as_str).collect();
-    let transcript = conversation(&bodies);
+    let mut node = start();
+    for float in &floats {
+        let body = format!(r#"{{"type":"echo","msg_id":2,"echo":{float:e}}}"#);
+        node = node.send(&format!(r#"{{"src":"c1","dest":"n1","body":{body}}}"#));
+    }
+    let transcript = node.finish();
     let before = r#"<- {"src":"n1","dest":"c1","body":{"type":"echo_ok","echo":"#;
     let after = r#","in_reply_to":2}}"#;
     let echoes: Vec<f64> = transcript
@@ -51,10 +48,16 @@ fn floats_are_echoed_exactly() {
 
 #[test]
 fn invalid_requests_get_error_replies() {
-    let transcript = conversation(&[
-        r#"{"type":"ehco","msg_id":2,"echo":"Please echo 35"}"#,
-        r#"{"type":"echo","msg_id":3,"text":"Please echo 35"}"#,
-        r#"{"type":"echo","msg_id":4,"echo":"Please echo 35"}"#,
-    ]);
+    let transcript = start()
+        .send(
+            r#"{"src":"c1","dest":"n1","body":{"type":"ehco","msg_id":2,"echo":"Please echo 35"}}"#,
+        )
+        .send(
+            r#"{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":3,"text":"Please echo 35"}}"#,
+        )
+        .send(
+            r#"{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":4,"echo":"Please echo 35"}}"#,
+        )
+        .finish();
     insta::assert_snapshot!(transcript);
 }
