@@ -1,5 +1,5 @@
-# Tests with the latest Rust and Ubuntu every week. The other workflows build the project with a fixed version of Rust,
-# but readers don't.
+# Tests every week on what readers have: the latest Rust, ARM64 Linux, macOS, and the newest dependencies. The other
+# workflows build the project with a fixed version of Rust and with our lock file.
 name: latest-rust
 
 on:
@@ -16,15 +16,30 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        toolchain: [stable, beta]
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
+        include:
+          - { os: ubuntu-latest, toolchain: stable }
+          - { os: ubuntu-latest, toolchain: beta }
+          - { os: ubuntu-24.04-arm, toolchain: stable }
+          # This also covers make 3.81, bash 3.2 and the BSD tools.
+          - { os: macos-latest, toolchain: stable }
+          # A reader's separate project doesn't have our lock file.
+          - { os: ubuntu-latest, toolchain: stable, dependencies: newest }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
     env:
       RUSTUP_TOOLCHAIN: ${{ matrix.toolchain }}
     steps:
       - uses: actions/checkout@v6
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - if: matrix.dependencies == 'newest'
+        run: cargo update
       - run: make test
+      # `make test` omits these tests, and they skip themselves if calls to the C library can't be intercepted.
+      - name: Check that simulated nodes get virtual clocks and seeded random numbers
+        shell: bash
+        run: |
+          cargo test --package workbench --test all -- standard_library:: 2>&1 | tee "$RUNNER_TEMP/tests.log"
+          ! grep 'it needs interception' "$RUNNER_TEMP/tests.log"
 
   # GitHub disables a schedule after 60 days without activity in the repository. Enabling it again resets that period.
   # A workflow that is already disabled stays so.
