@@ -32,21 +32,9 @@ fuzz:
 		workbench/fuzz/found/$(name) workbench/fuzz/corpus/$(name) -- \
 		-max_total_time=$(or $(FUZZ_SECONDS),60) &&) true
 
-# The first command uses the current time as its seed. To reproduce a failure, set the variables that it prints.
 soak:
 	@$(check_variables)
-	$(foreach seed_,$(shell date +%s),WORKBENCH_SEED=$(seed_) PROPTEST_RNG_SEED=$(seed_)) \
-		$(CARGO) test --package common --package workbench --package contract-tests --tests
-	$(CARGO) test --package workbench --package contract-tests --test processes --test contract -- --ignored
-	$(CARGO) test --package workbench --lib --test all -- --ignored --nocapture --test-threads 1
-	$(CARGO) test --package verdict-tests --package workbench-make --tests -- --ignored
-	$(CARGO) test --package book-runs --tests -- --ignored --nocapture --test-threads 1
-	$(CARGO) run --package book-runs --example omitted_rules
-	$(CARGO) run --package book-runs --example unsafe_omissions
-	$(CARGO) test --manifest-path book/library/Cargo.toml
-	python3 workbench/scripts/follow_book.py
-	@$(MAKE) --no-print-directory sweep MODULE=$$($(make_program) --last-stage) WORKLOAD= SCENARIO= SEED= DRAW=no \
-		SEEDS=$(or $(SEEDS),100000) FLAGS="--loss 0.2 --duplicate 0.2 --latency 50 --latency-dist exponential"
+	@CARGO=$(call quote,$(CARGO)) MAKE=$(call quote,$(MAKE_COMMAND)) sh workbench/scripts/soak.sh
 
 dist: no_variables
 	@sh workbench/scripts/dist.sh

@@ -355,6 +355,18 @@ fn soak_sweeps_the_last_stage_with_network_faults_whatever_the_environment_says(
 }
 
 #[test]
+fn soak_continues_after_a_failed_part_and_names_it_at_the_end() {
+    let folder = Folder::with_makefile();
+    folder.simulation("second-stage");
+    folder.program("bin/python3", "#!/bin/sh\nexit 1\n");
+    let output = folder.shell("make soak SEEDS=5").fails();
+    let (_, summary) = output.split_once("\nSummary:\n").expect("a summary");
+    let result_of = |part| summary.lines().find(|line| line.ends_with(part)).expect(part).trim();
+    assert!(result_of(" course").starts_with("FAILED"), "{summary}");
+    assert!(result_of(" sweep").starts_with("passed"), "{summary}");
+}
+
+#[test]
 fn soak_selects_every_package_that_has_an_ignored_test() {
     let folder = Folder::with_makefile();
     folder.simulation("second-stage");

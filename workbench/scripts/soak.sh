@@ -1,0 +1,60 @@
+#!/bin/sh
+# Runs the slow tests for `make soak`, from the repository's root. It continues after a failed part, and ends with a summary.
+#
+#     sh workbench/scripts/soak.sh [PART...]
+#
+# CARGO and MAKE are split into words on purpose, as in CARGO="cargo +nightly".
+# shellcheck disable=SC2086
+set -u
+all_parts='random-seeds processes contract explanations verdicts learners pages omitted-rules unsafe-omissions library course sweep'
+
+cargo_test() { ${CARGO:-cargo} test --no-fail-fast "$@"; }
+# Some of these tests print a table of processor times, so they run one at a time.
+measure() { cargo_test "$@" -- --ignored --nocapture --test-threads 1; }
+
+test_with_random_seeds() {
+    seed=$(date +%s)
+    echo "To reproduce a failure, set WORKBENCH_SEED=$seed PROPTEST_RNG_SEED=$seed."
+    WORKBENCH_SEED=$seed PROPTEST_RNG_SEED=$seed ${CARGO:-cargo} test --no-fail-fast \
+        --package common --package workbench --package contract-tests --tests
+}
+
+sweep_with_network_faults() {
+    stage=$(sh workbench/crates/make/start.sh --last-stage) || return
+    ${MAKE:-make} --no-print-directory sweep MODULE="$stage" WORKLOAD= SCENARIO= SEED= DRAW=no SEEDS="${SEEDS:-100000}" \
+        FLAGS="--loss 0.2 --duplicate 0.2 --latency 50 --latency-dist exponential"
+}
+
+# Parts that name the same packages share their builds.
+run_part() {
+    case $1 in
+    random-seeds) test_with_random_seeds ;;
+    processes) cargo_test --package workbench --package contract-tests --test processes -- --ignored ;;
+    contract) cargo_test --package workbench --package contract-tests --test contract -- --ignored ;;
+    explanations) measure --package workbench --lib --test all ;;
+    verdicts) cargo_test --package verdict-tests --package workbench-make --tests -- --ignored ;;
+    learners) measure --package book-runs --test learners ;;
+    pages) measure --package book-runs --test pages ;;
+    omitted-rules) ${CARGO:-cargo} run --package book-runs --example omitted_rules ;;
+    unsafe-omissions) ${CARGO:-cargo} run --package book-runs --example unsafe_omissions ;;
+    library) cargo_test --manifest-path book/library/Cargo.toml ;;
+    course) python3 workbench/scripts/follow_book.py ;;
+    sweep) sweep_with_network_faults ;;
+    esac
+}
+
+for part; do
+    printf '%s\n' $all_parts | grep -qFx -e "$part" ||
+        { echo "error: there is no part \`$part\`. The parts are: $all_parts" >&2 && exit 2; }
+done
+
+status=0 summary=''
+for part in ${*:-$all_parts}; do
+    printf '\n=== %s\n' "$part"
+    start=$(date +%s) result=passed
+    run_part "$part" || status=1 result=FAILED
+    summary="$summary$(printf '  %-6s  %6d s  %s' "$result" $(($(date +%s) - start)) "$part")\n"
+done
+printf '\nSummary:\n%b' "$summary"
+[ "$status" = 0 ] || echo "To repeat a part, run \`sh workbench/scripts/soak.sh PART\`."
+exit "$status"
