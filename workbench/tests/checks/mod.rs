@@ -15,6 +15,7 @@ mod rules;
 mod run;
 mod set_full;
 mod small_scenarios;
+mod strict;
 mod summary;
 mod transactions;
 mod wrong_sums;

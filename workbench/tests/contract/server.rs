@@ -42,6 +42,8 @@ pub enum Bug {
     CorruptsLongLists,
     RepeatsValues,
     OmitsFields,
+    /// Every other reply has no ID.
+    OmitsSomeIds,
     RejectsAdditions,
     RejectsEveryOther,
     RejectsMost,
@@ -234,6 +236,7 @@ impl<const IS_WRONG: bool> Server<IS_WRONG> {
                 return Ok(reply);
             }
             Bug::OmitsFields => return Ok(json!({"type": "echo_ok"})),
+            Bug::OmitsSomeIds if count % 2 == 0 => return Ok(json!({"type": "generate_ok"})),
             Bug::RejectsAdditions if request["type"] == "add" => return unavailable(),
             Bug::RejectsEveryOther if count % 2 == 0 => return unavailable(),
             Bug::RejectsMost if count % 4 != 0 => return unavailable(),

@@ -125,6 +125,7 @@ pub const SUBJECTS: &[Subject] = &[
         .flags("--liveness 2 --max-downtime 1000 --minority-links send-only").evidence(&["campaign"]),
     subject("target", "echo", Bug::SendsTooMuch, Invalid(&["missed-targets"])).flags("--max-msgs-per-op 10"),
     subject("malformed", "echo", Bug::OmitsFields, Invalid(&["malformed-replies"])),
+    subject("strict", "unique-ids", Bug::OmitsSomeIds, Invalid(&["malformed-replies"])).flags("--strict"),
     // Valid runs that deserve a warning.
     subject("invalid_output", "echo", Bug::SendsToNobody, Warning("invalid-output")),
     subject("unexpected", "echo", Bug::RepliesUnasked, Warning("unexpected-replies")),

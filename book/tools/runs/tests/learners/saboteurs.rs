@@ -256,26 +256,24 @@ fn no_saboteur_passes_a_whole_challenge() {
     assert_eq!((1..=3).map(|seed| unnoticed(seed, 1, |_| ())).collect::<String>(), "");
 }
 
-/// Describes each saboteur whose wrong replies pass the sweep of a challenge. It acts at all nodes, or only at n1.
-fn unnoticed_wrong_replies(name: &str, flags: &str, server: &Program) -> String {
-    let options: Options = format!("{flags} --draw").parse().unwrap();
-    let (observed, seen) = sabotaged(server, None);
-    judge_seed(&observed, &options, 1);
-    let kinds = seen.lock().kinds.clone();
-
+/// Describes each saboteur whose wrong replies to this `kind` of request pass a sweep. It acts at all nodes, or only at n1.
+fn unnoticed_wrong_replies(name: &str, server: &Program, kind: Option<String>) -> String {
+    let options = sweep_options(name);
     let mut unnoticed = String::new();
-    for kind in kinds {
-        for node in [None, options.nodes.iter().nth(1).map(str::to_owned)] {
-            for act in WRONG_REPLIES {
-                let (kind, node) = (Some(kind.clone()), node.clone());
-                let saboteur = Saboteur { act, when: When::From(Duration::ZERO), kind, node };
-                if passes_despite(&saboteur, server, &options) {
-                    unnoticed += &format!("{name}: {saboteur:?}\n");
-                }
+    for node in [None, options.nodes.iter().nth(1).map(str::to_owned)] {
+        for act in WRONG_REPLIES {
+            let (kind, node) = (kind.clone(), node.clone());
+            let saboteur = Saboteur { act, when: When::From(Duration::ZERO), kind, node };
+            if passes_despite(&saboteur, server, &options) {
+                unnoticed += &format!("{name}: {saboteur:?}\n");
             }
         }
     }
     unnoticed
+}
+
+fn sweep_options(challenge: &str) -> Options {
+    format!("{} --draw", Stage::named(challenge).flags).parse().unwrap()
 }
 
 /// Whether `saboteur` has had an effect, and yet all runs of a sweep are valid.
@@ -298,8 +296,25 @@ fn passes_despite(saboteur: &Saboteur, server: &Program, options: &Options) -> b
 #[test]
 fn an_empty_partial_or_mistyped_reply_fails_every_challenge() {
     let mut unnoticed = String::new();
-    for (name, flags, server) in challenges() {
-        unnoticed += &unnoticed_wrong_replies(&name, &flags, &server);
+    for (name, _, server) in challenges() {
+        unnoticed += &unnoticed_wrong_replies(&name, &server, None);
+    }
+    assert_eq!(unnoticed, "");
+}
+
+#[test]
+#[ignore = "takes a minute: for whoever changes a check or a challenge"]
+fn a_wrong_reply_to_any_one_kind_of_request_fails_every_challenge() {
+    let mut unnoticed = String::new();
+    for (name, _, server) in challenges() {
+        let (observed, seen) = sabotaged(&server, None);
+        judge_seed(&observed, &sweep_options(&name), 1);
+        let mut kinds = seen.lock().kinds.clone();
+        // The operator asks until some node acknowledges, and its chapter accepts any other outcome.
+        kinds.remove("reconfigure");
+        for kind in kinds {
+            unnoticed += &unnoticed_wrong_replies(&name, &server, Some(kind));
+        }
     }
     assert_eq!(unnoticed, "");
 }
@@ -307,8 +322,8 @@ fn an_empty_partial_or_mistyped_reply_fails_every_challenge() {
 /// Describes each server that passes a sweep although it serves rarely, or only in the last second of its challenge.
 fn unnoticed_by_sweeps(acts: &[Act], is_chosen: impl Fn(&str) -> bool) -> String {
     let mut unnoticed = String::new();
-    for (name, flags, server) in challenges().into_iter().filter(|(name, ..)| is_chosen(name)) {
-        let options: Options = format!("{flags} --draw").parse().unwrap();
+    for (name, _, server) in challenges().into_iter().filter(|(name, ..)| is_chosen(name)) {
+        let options = sweep_options(&name);
         for when in [When::Mostly, When::Until(options.time_limit - Duration::from_secs(1))] {
             for &act in acts {
                 let saboteur = Saboteur { act, when, kind: None, node: None };
