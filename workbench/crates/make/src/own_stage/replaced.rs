@@ -3,15 +3,24 @@
 //! Cargo rebuilds a crate only if one of its files is newer than the last build. But `mv` and `cp -p` keep a file's
 //! time, so after `mv backup my-echo`, cargo would reuse the program of the code that was in that folder before. We keep
 //! a list of the stages' files. If a file differs from its entry, but is older than the list, we update the file's time.
+//!
+//! The list can't show that plain `cargo` has built other code in between. So we also update the time of a file that was
+//! moved into place after the list was written. An ordinary save is left alone, or editors would warn of a change.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use std::time::UNIX_EPOCH;
+use std::time::{Duration, UNIX_EPOCH};
 
 use super::new::files;
-use crate::build::modified;
 use crate::workspace::{WORKLOAD_FILE, Workspace};
+
+/// The library that every stage depends on.
+const COMMON_SOURCES: &str = "common/src";
+
+/// Some editors save a file by writing a new one, and then renaming it. That takes less time than this.
+const MAX_SAVE_TIME: Duration = Duration::from_secs(1);
 
 /// Updates the time of each source file that an older file has replaced since the last call. Call this before a build.
 /// Errors are ignored, because cargo reports any file that it can't read.
@@ -19,13 +28,19 @@ pub fn touch_replaced_files(workspace: &Workspace) {
     // Workspaces can share a `CARGO_TARGET_DIR`. With a shared list, they would keep touching each other's files.
     let folder = workspace.root().join("target/make");
     let list = folder.join("sources");
-    let (text, listed_at) = (fs::read_to_string(&list).unwrap_or_default(), modified(&list));
+    let text = fs::read_to_string(&list).unwrap_or_default();
+    let listed_at = written_at(&list);
     let known: BTreeSet<&str> = text.lines().collect();
+    let common = files(&workspace.root().join(COMMON_SOURCES)).unwrap_or_default();
     let mut entries = String::new();
-    for path in sources(workspace) {
-        let is_known = entry(&path).is_none_or(|entry| known.contains(entry.as_str()));
-        if !is_known && modified(&path) < listed_at {
-            touch(&path);
+    for path in sources(workspace).chain(common) {
+        if let (Some(listed_at), Some(written_at)) = (listed_at, written_at(&path)) {
+            let is_known = entry(&path).is_some_and(|entry| known.contains(entry.as_str()));
+            let is_older_file = !is_known && written_at < listed_at;
+            let since = listed_at.max(written_at + MAX_SAVE_TIME);
+            if is_older_file || was_moved_after(since, &path, workspace.root()) {
+                touch(&path);
+            }
         }
         entries.extend(entry(&path).map(|entry| entry + "\n"));
     }
@@ -63,7 +78,24 @@ fn sources(workspace: &Workspace) -> impl Iterator<Item = PathBuf> {
 
 /// A file's line in the list: its time, its length and its path.
 fn entry(path: &Path) -> Option<String> {
+    Some(format!("{} {} {path:?}", written_at(path)?.as_nanos(), path.metadata().ok()?.len()))
+}
+
+/// The modification time, since the Unix epoch.
+fn written_at(path: &Path) -> Option<Duration> {
+    Some(path.metadata().ok()?.modified().ok()?.duration_since(UNIX_EPOCH).unwrap_or_default())
+}
+
+/// Whether the file, or one of its folders below `root`, was renamed or copied with its old time after `time`.
+fn was_moved_after(time: Duration, file: &Path, root: &Path) -> bool {
+    let paths = file.ancestors().take_while(|path| *path != root);
+    paths.filter_map(moved_at).any(|moved_at| moved_at > time)
+}
+
+/// The time of the last status change (`ctime`), unless that change was a write.
+fn moved_at(path: &Path) -> Option<Duration> {
     let metadata = path.metadata().ok()?;
-    let time = metadata.modified().ok()?.duration_since(UNIX_EPOCH).unwrap_or_default();
-    Some(format!("{} {} {path:?}", time.as_nanos(), metadata.len()))
+    let seconds = metadata.ctime().try_into().ok()?;
+    let changed_at = Duration::new(seconds, metadata.ctime_nsec().try_into().ok()?);
+    (changed_at > written_at(path)?).then_some(changed_at)
 }
