@@ -83,6 +83,7 @@ fn a_copy_does_not_take_the_name_of_another_member() {
     let folder = with_two_stages();
     folder.copy("Cargo.toml");
     folder.copy("book/tools/runs/Cargo.toml");
+    folder.copy("book/tools/runs/src");
     let printed = folder.shell("cp -r first book-runs && make run MODULE=first").succeeds();
     assert_contains(&printed, "a crate of that name is in use");
 }
@@ -109,6 +110,33 @@ fn a_source_file_that_an_older_one_replaces_becomes_newer_than_the_last_build() 
 }
 
 #[test]
+fn a_restored_backup_becomes_newer_than_what_plain_cargo_has_built_in_between() {
+    for (source, back_up, restore) in [
+        ("first/src/lib.rs", "mv first/src/lib.rs saved", "mv saved first/src/lib.rs"),
+        ("first/src/lib.rs", "mv first saved", "mv saved first"),
+        ("common/src/lib.rs", "cp -p common/src/lib.rs saved", "cp -p saved common/src/lib.rs"),
+    ] {
+        let folder = with_two_stages();
+        folder.write("common/src/lib.rs", "");
+        let age = format!("touch -t 200001010000 {source} && touch -t 201001010000 built");
+        folder.shell(&format!("{age} && make run MODULE=first")).succeeds();
+        let newer = format!("make run MODULE=first 2>&- && find {source} -newer built");
+        assert_eq!(folder.shell(&newer).succeeds(), "", "nothing has changed");
+        folder.shell(&format!("{back_up} && {restore}")).succeeds();
+        assert_eq!(folder.shell(&newer).succeeds(), format!("{source}\n"), "{restore}");
+    }
+}
+
+#[test]
+fn a_saved_file_keeps_its_time() {
+    let folder = with_two_stages();
+    let save = "echo >new && touch -r new saved && mv new first/src/lib.rs";
+    let run = "make run MODULE=first 2>&-";
+    let newer = format!("{run} && {save} && {run} && find first/src/lib.rs -newer saved");
+    assert_eq!(folder.shell(&newer).succeeds(), "");
+}
+
+#[test]
 fn workspaces_that_share_a_target_folder_do_not_touch_each_others_files() {
     let (one, other) = (with_two_stages(), with_two_stages());
     let run = format!(
@@ -117,7 +145,6 @@ fn workspaces_that_share_a_target_folder_do_not_touch_each_others_files() {
     );
     one.shell("touch -t 200001010000 first/src/*.rs && touch -t 201001010000 built").succeeds();
     one.shell(&run).succeeds();
-    one.shell("touch -t 200001010000 first/src/*.rs").succeeds();
     other.shell(&run).succeeds();
     assert_eq!(
         one.shell(&format!("{run} && find first/src -name '*.rs' -newer built")).succeeds(),
