@@ -1,7 +1,8 @@
 //! Removes a stage of your own from the workspace.
 
-use std::fs;
 use std::path::Path;
+use std::process::Command;
+use std::{fs, io};
 
 use crate::error::{MakeError, reject};
 use crate::latest_failure;
@@ -46,6 +47,15 @@ fn move_to_backup(root: &Path, name: &str) -> Result<Option<String>, MakeError> 
     let names = (1..).map(|number| format!("{REMOVED_STAGES}/{name}-{number}"));
     let mut free = names.filter(|kept| !root.join(kept).exists());
     let kept = free.next().unwrap_or_default();
-    fs::rename(&folder, root.join(&kept)).map_err(MakeError::path("move", &folder))?;
+    move_folder(&folder, &root.join(&kept)).map_err(MakeError::path("move", &folder))?;
     Ok(Some(kept))
+}
+
+/// Unlike `fs::rename`, this also works if `target` is on another file system, such as a container's volume.
+fn move_folder(from: &Path, to: &Path) -> io::Result<()> {
+    let output = Command::new("mv").arg("--").args([from, to]).output()?;
+    if output.status.success() {
+        return Ok(());
+    }
+    Err(io::Error::other(String::from_utf8_lossy(&output.stderr).trim()))
 }
