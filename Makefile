@@ -36,6 +36,7 @@ test:
 	@$(run_tests) quick $(call quote,$(tested_stage)) $(make_call) $(if $(filter FLAGS,$(typed_names)),$(FLAGS))
 
 book: no_variables
+	@sh workbench/scripts/check-links.sh
 	@$(CARGO) run --package book-builder --no-default-features -- build book
 
 site: book

@@ -17,6 +17,9 @@ if grep -qs '^<<<<<<<' Cargo.lock; then
     exit 1
 fi
 
+# Most goals work without links, so this is only a warning. A goal's script may call us many more times, with a flag.
+case ${1:-} in --*) ;; *) sh workbench/scripts/check-links.sh || : ;; esac
+
 # The program's path depends on cargo's settings, so a link records it. The names in this script end in an underscore,
 # so that they don't overwrite variables of the environment.
 link_=${CARGO_TARGET_DIR:-target}/make/program

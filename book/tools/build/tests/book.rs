@@ -144,14 +144,3 @@ fn every_old_address_redirects_to_a_relative_one() {
         assert!(html.contains(&expected) && !new.contains('/'), "{old} -> {new}");
     }
 }
-
-#[test]
-fn a_clone_without_symlinks_is_told_how_to_restore_them() {
-    let repository = Repository::with_page("# Page\n")
-        .with("book/book.toml", "output.html.additional-js = ['theme/player/clock.js']")
-        .with("book/theme/player", "../../workbench/player");
-    let error = build(&repository.book(), None).unwrap_err().to_string();
-    for command in ["git config core.symlinks true", "--diff-filter=T | xargs git restore"] {
-        assert!(error.contains(command), "{error}");
-    }
-}

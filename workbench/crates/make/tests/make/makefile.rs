@@ -257,6 +257,24 @@ fn a_failed_build_or_verdict_is_reported_with_its_status() {
     }
 }
 
+#[test]
+fn a_clone_without_symbolic_links_gets_advice_that_restores_them() {
+    let folder = Folder::with_makefile();
+    let commit = "mkdir -p book/theme && ln -s ../../workbench book/theme/lab && \
+        git init -q && git add book && git commit -q -m Start";
+    let check_out = "git config core.symlinks false && rm book/theme/lab && git restore book";
+    folder.shell(&format!("{commit} && {check_out}")).succeeds();
+
+    folder.simulation("echo");
+    for command in ["make run MODULE=echo", "make test MODULE=echo"] {
+        assert_eq!(folder.shell(command).succeeds().matches("core.symlinks").count(), 1);
+    }
+    let advice = folder.shell("make book").fails();
+    let commands: Vec<&str> = advice.lines().filter(|line| line.starts_with("  git ")).collect();
+    folder.shell(&commands.join(" && ")).succeeds();
+    assert!(!folder.shell("make book").succeeds().contains("core.symlinks"));
+}
+
 /// Uses the real cargo, and a small program instead of a simulation.
 #[test]
 fn programs_are_run_from_where_cargo_puts_them() {
