@@ -9,7 +9,7 @@ use super::manifest::Manifest;
 use super::modified;
 use super::name::{crate_name, rejection};
 use super::rule_tests::{RULE_TESTS, add_rule_tests, has_rule_tests};
-use super::source::{read, rename, write};
+use super::source::{read, read_code, rename, write};
 use crate::course::{Course, StepStatus};
 use crate::error::{MakeError, reject};
 use crate::workspace::{
@@ -54,14 +54,32 @@ impl NewStage<'_> {
         stage.copy(workspace, solution).inspect_err(|_| {
             let _ = fs::remove_dir_all(workspace.root().join(self.name));
         })?;
+        let omitted = stage.omitted_files(workspace).unwrap_or_default();
         let warning = stage.warning(workspace, solution).unwrap_or_default();
-        Ok(stage.next_steps(workspace, solution) + &chapter + &warning)
+        Ok(stage.next_steps(workspace, solution) + &chapter + &omitted + &warning)
+    }
+
+    /// Names what the copy of a reader's stage is missing, such as the original's tests and snapshots.
+    fn omitted_files(&self, workspace: &Workspace) -> Option<String> {
+        let from = self.from.filter(|from| workspace.own_stages().contains(from))?;
+        let (root, original) = (workspace.root(), workspace.stage_crate(from));
+        let omitted = missing_from(root, &original.folder, Path::new(self.name));
+        if omitted.is_empty() {
+            return None;
+        }
+        Some(format!(
+            "\nNot copied: {}.\nTo keep a test, copy its files, and replace {} with {} in their text and names.\n",
+            omitted.join(", "),
+            crate_name(&original.package),
+            crate_name(self.name)
+        ))
     }
 
     /// Names the challenge's chapter, and the chapter's starting point if the new stage is empty instead. Warns if
     /// the reader has moved a stage on to that challenge, and then also typed the chapter's command.
     fn chapter(&self, course: &Course) -> Option<String> {
-        let step = course.step(self.challenge)?;
+        // An exercise may be on any page, and the reader has just come from there.
+        let step = course.step(self.challenge).filter(|_| !course.is_exercise(self.name))?;
         let mut text = format!("The chapter on that challenge is {}.\n", step.chapter);
         if self.from.is_none()
             && let Some(from) = course.starting_point(step, None)
@@ -170,7 +188,7 @@ impl NewStage<'_> {
         let original = workspace.stage_crate(original);
         let (source, target) = (&root.join(&original.folder), root.join(name));
         let copy = |stage: &StageCrate, file: &Path| {
-            let text = read(&root.join(&stage.folder).join(file))?;
+            let text = read_code(&root.join(&stage.folder).join(file))?;
             let renamed = match is_crate_name_a_module(root, stage, file) {
                 true => text,
                 false => rename(&text, &crate_name(&stage.package), &crate_name(name)),
@@ -246,6 +264,25 @@ pub(crate) fn files(folder: &Path) -> Result<Vec<PathBuf>, MakeError> {
         }
     }
     Ok(files)
+}
+
+/// The files and folders in `original` that `copy` doesn't have, except hidden ones. All paths are relative to `root`.
+fn missing_from(root: &Path, original: &Path, copy: &Path) -> Vec<String> {
+    let mut missing = vec![];
+    for entry in fs::read_dir(root.join(original)).into_iter().flatten().flatten() {
+        let name = entry.file_name();
+        if name.as_encoded_bytes().starts_with(b".") {
+            continue;
+        }
+        let (original, copy) = (original.join(&name), copy.join(&name));
+        if root.join(&copy).exists() {
+            missing.extend(missing_from(root, &original, &copy));
+        } else {
+            missing.push(original.display().to_string());
+        }
+    }
+    missing.sort();
+    missing
 }
 
 /// A crate called `raft` may contain `mod raft;`. Inside its library, `raft::Role` then refers to the module, and must

@@ -25,6 +25,13 @@ pub(super) fn read(path: &Path) -> Result<String, MakeError> {
     fs::read_to_string(path).map_err(MakeError::path("read", path))
 }
 
+/// Reads a Rust file. If git has checked out a symbolic link as a plain file with a path, reads the link's target.
+pub(super) fn read_code(path: &Path) -> Result<String, MakeError> {
+    let text = read(path)?;
+    let target = path.with_file_name(&text);
+    if text.ends_with(".rs") && target.is_file() { read(&target) } else { Ok(text) }
+}
+
 pub(super) fn write(path: &Path, text: &str) -> Result<(), MakeError> {
     let folder = path.parent().unwrap_or(Path::new(""));
     fs::create_dir_all(folder)

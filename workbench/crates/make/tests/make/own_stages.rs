@@ -100,6 +100,48 @@ fn the_lock_file_is_updated_if_it_may_list_a_removed_stage() {
 }
 
 #[test]
+fn a_copy_of_a_readers_stage_names_the_tests_that_stay_behind() {
+    let folder = with_echo();
+    for command in ["make new MODULE=my-first FROM=echo", "make new MODULE=plain FROM=my-first"] {
+        assert!(!folder.does(command).contains("Not copied"), "{command}");
+    }
+    for file in ["tests/rules.rs", "tests/protocol.rs", "src/snapshots/a.snap", ".notes"] {
+        folder.write(&format!("my-first/{file}"), "");
+    }
+    let text = folder.does("make new MODULE=my-next FROM=my-first");
+    assert_contains(&text, "Not copied: my-first/src/snapshots, my-first/tests/protocol.rs.\n");
+    assert_contains(&text, "replace my_first with my_next");
+}
+
+/// On Linux, `/dev/shm` is a file system of its own.
+#[cfg(target_os = "linux")]
+#[test]
+fn a_stage_can_be_removed_if_the_target_folder_is_on_another_file_system() {
+    let (folder, target) = (with_echo(), tempfile::tempdir_in("/dev/shm").unwrap());
+    std::os::unix::fs::symlink(target.path(), folder.path("target")).unwrap();
+    folder.does("make new MODULE=mine FROM=echo");
+    folder.does("make remove MODULE=mine");
+    assert!(!folder.path("mine").exists());
+    assert!(target.path().join("removed/mine-1/src/lib.rs").is_file());
+}
+
+#[test]
+fn cargo_ignores_a_stray_folder_among_our_crates() {
+    let folder = Folder::bare();
+    for path in ["Cargo.toml", "common", "echo", "workbench", "book/stages", "book/tools"] {
+        folder.copy(path);
+    }
+    for stage in ["unique-ids", "broadcast-3a", "broadcast-3b", "broadcast-3c"] {
+        folder.copy(stage);
+    }
+    for parent in ["workbench/crates", "book/stages", "book/tools"] {
+        folder.write(&format!("{parent}/.idea/workspace.xml"), "");
+    }
+    let metadata = format!("'{}' metadata --offline --no-deps --format-version 1", env!("CARGO"));
+    assert_contains(&folder.shell(&metadata).succeeds(), "\"name\":\"stage-lock\"");
+}
+
+#[test]
 fn a_new_stage_is_a_renamed_server_with_a_test_of_its_challenge() {
     let folder = with_echo();
     let text = folder.does("make new MODULE=my-stage FROM=echo");
