@@ -3,15 +3,21 @@
 //! `make new` copies `workload.rs` from the stage that defines the challenge. If a teacher or an upgrade later changes
 //! the original, the copy still has the old clients and checker. Only the challenges in `challenges.mk` have such an
 //! original: if a reader copies a stage of their own, either file may be the newer one.
+//!
+//! An upgrade must not take credit away by rewording a checker. So [`VERSIONS_FILE`] lists the released versions of ours,
+//! and a copy is outdated only if its verdicts differ.
 
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::name::crate_name;
-use super::source::{read, rename};
+use super::source::{read, read_code, rename};
 use crate::course::Course;
 use crate::shell;
 use crate::workspace::{FlagsFor, WORKLOAD_FILE, Workspace, workload_in};
+
+/// Each line has the [fingerprints](checker_fingerprint) of versions that give the same verdicts.
+const VERSIONS_FILE: &str = "book/checkers.txt";
 
 /// A `workload.rs` that is no longer the one of its challenge.
 #[doc(hidden)]
@@ -51,16 +57,32 @@ pub fn outdated_checker(
 
     let copy = own.folder.join(WORKLOAD_FILE);
     let original = author.folder.join(WORKLOAD_FILE);
-    let actual = read(&root.join(&copy)).ok()?;
-    let expected = read(&root.join(&original)).ok()?;
+    let actual = read_code(&root.join(&copy)).ok()?;
+    let expected = read_code(&root.join(&original)).ok()?;
     let expected = rename(&expected, &crate_name(&author.package), &crate_name(&own.package));
-    if words(&actual).eq(words(&expected)) {
+    if words(&actual).eq(words(&expected)) || have_same_verdicts(root, [&actual, &expected]) {
         return None;
     }
     let is_from_course = Course::read(workspace).ok()?.step(listed).is_some();
     let mut backups = (1..).map(|number| copy.with_extension(format!("rs.{number}.bak")));
     let backup = backups.find(|path| !root.join(path).exists())?;
     Some(OutdatedChecker { copy, original, backup, is_from_course })
+}
+
+fn have_same_verdicts(root: &Path, versions: [&str; 2]) -> bool {
+    let fingerprints = versions.map(checker_fingerprint);
+    let listed = read(&root.join(VERSIONS_FILE)).unwrap_or_default();
+    listed.lines().any(|line| fingerprints.iter().all(|fingerprint| line.contains(fingerprint)))
+}
+
+/// The 64-bit FNV-1a hash of the words in `code`. Unlike the standard library's hashes, it never changes.
+#[doc(hidden)]
+pub fn checker_fingerprint(code: &str) -> String {
+    let mut hash: u64 = 0xcbf2_9ce4_8422_2325;
+    for byte in words(code).collect::<Vec<_>>().join(" ").bytes() {
+        hash = (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
+    }
+    format!("{hash:016x}")
 }
 
 fn words(code: &str) -> impl Iterator<Item = &str> {

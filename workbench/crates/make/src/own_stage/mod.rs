@@ -15,7 +15,7 @@ mod rule_tests;
 mod source;
 
 #[doc(hidden)]
-pub use checker::{OutdatedChecker, outdated_checker};
+pub use checker::{OutdatedChecker, checker_fingerprint, outdated_checker};
 pub use copies::rename_copies;
 #[doc(hidden)]
 pub use detach::detach_copies;

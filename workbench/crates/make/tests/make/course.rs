@@ -3,7 +3,10 @@
 use std::fs;
 
 use workbench_make::course::{Course, StepStatus};
-use workbench_make::own_stage::{NewStage, detach_copies, move_on, outdated_checker};
+use workbench_make::own_stage::{
+    NewStage, checker_fingerprint, detach_copies, move_on, outdated_checker,
+};
+use workbench_make::workspace::StageCrate;
 use workbench_make::{Goal, Invocation, Variable, Workspace};
 
 use crate::folder::{Folder, assert_contains, repository};
@@ -277,6 +280,56 @@ fn a_copy_of_a_checker_is_outdated_once_its_original_changes() {
         assert!(outdated("student").is_none());
         assert_eq!(folder.read(&format!("student/workload.rs.{number}.bak")), own_work);
     }
+}
+
+#[test]
+fn every_checker_of_the_course_is_listed_with_its_released_versions() {
+    let workspace = Workspace::read(repository()).unwrap();
+    let versions = page("book/checkers.txt");
+    for step in Course::read(&workspace).unwrap().steps() {
+        let stage = StageCrate::of_tutorial(repository(), &step.challenge);
+        let path = stage.folder.join("workload.rs");
+        let Ok(code) = fs::read_to_string(repository().join(&path)) else { continue };
+        let fingerprint = checker_fingerprint(&code);
+        assert!(
+            versions.contains(&fingerprint),
+            "{} has changed. Add {fingerprint} to book/checkers.txt, as that file describes.",
+            path.display()
+        );
+    }
+}
+
+#[test]
+fn a_released_checker_is_outdated_only_if_its_verdict_was_corrected() {
+    let folder = tutorial();
+    folder.copy("book/checkers.txt");
+    let released = repository().join("workbench/tests/released/stages");
+    folder.shell(&format!("cp -R '{}'/kept-* .", released.display())).succeeds();
+    let is_outdated = |stage| outdated_checker(&folder.workspace(), stage, stage).is_some();
+    assert!(!is_outdated("kept-causal"));
+    assert!(!is_outdated("kept-detector"));
+    assert!(is_outdated("kept-fence"));
+
+    let edited = folder.read("kept-detector/workload.rs").replace("return Err", "let _ = Err");
+    folder.write("kept-detector/workload.rs", &edited);
+    assert!(is_outdated("kept-detector"));
+}
+
+#[test]
+fn a_copy_gets_its_checker_even_if_git_has_checked_out_the_link_as_a_plain_file() {
+    let folder = tutorial();
+    folder.write("book/stages/shard-handover/workload.rs", "../shard-routing/workload.rs");
+    create(&folder.workspace(), "make new MODULE=mine FROM=shard-routing CHALLENGE=shard-handover");
+    assert_eq!(folder.read("mine/workload.rs"), page("book/stages/shard-routing/workload.rs"));
+    assert!(outdated_checker(&folder.workspace(), "mine", "mine").is_none());
+}
+
+#[test]
+fn an_exercise_does_not_send_its_reader_to_the_chapter_on_its_challenge() {
+    let folder = tutorial();
+    let chapter = "book/src/broadcast-3b.md";
+    assert_contains(&create(&folder.workspace(), "make new MODULE=mine FROM=busy"), chapter);
+    assert!(!create(&folder.workspace(), "make new MODULE=busy FROM=busy").contains(chapter));
 }
 
 #[test]
