@@ -10,6 +10,8 @@ status=0 summary=''
 tested_stages=''
 # The tests of known-bad nodes that `make test` leaves to `make test-rest`.
 slow_tests='after_faults::every_check_finds table::every_invalid_run requirements::a_sweep storms::'
+# The exit status of an assessment in which a run had to be stopped: see workbench/src/command/assess.rs.
+unfinished_run=4
 unoptimised='--profile dev --config .cargo/unoptimised.toml'
 
 # `command` would also avoid the recursion, but in bash 3.2 its failure ends the script, even before `||`.
@@ -43,7 +45,7 @@ has_own_tests() {
         { [ -f "$1/tests/rules.rs" ] && [ "$(grep -c '#\[[^]]*test' "$1/tests/rules.rs")" -gt 1 ]; }
 }
 
-# test_stage STAGE CALL...: runs a stage's tests, and then assesses it. CALL says how make was called.
+# test_stage STAGE CALL...: assesses a stage, and then runs its own tests. CALL says how make was called.
 test_stage() {
     package=$(make_program --package "$1")
     folder=$(make_program --folder "$1")
@@ -52,13 +54,7 @@ test_stage() {
     # The simulation doesn't include src/main.rs. This reuses most libraries that `make run` has built.
     cargo build --package "$package" --package shared-features --bins $unoptimised ||
         { fail $? "$folder does not compile" && return; }
-    if has_own_tests "$folder"; then
-        # The test harness would hide the warnings of tests that pass, and keep some nodes' prints from the simulation.
-        export RUST_TEST_NOCAPTURE=1
-        cargo_test "$package" --tests -- --exact --skip no_rule_is_broken
-        unset RUST_TEST_NOCAPTURE
-        summarise "the tests of $folder"
-    fi
+    code=0
     # Whoever sets a variable such as CHALLENGE= or SEED= wants a verdict, whatever the stage is called. But beside
     # another goal, the variable may be meant for that goal.
     typed=${3:-MODULE}
@@ -69,16 +65,30 @@ test_stage() {
     else
         assess "$@"
     fi
+    has_own_tests "$folder" || return 0
+    # Unlike a simulation, a test has no limits, so it would hang or fill the memory.
+    if [ "$code" = "$unfinished_run" ]; then
+        result=skipped
+        summarise "the tests of $folder: they might never end, like the run above"
+        return
+    fi
+    # The test harness would hide the warnings of tests that pass, and keep some nodes' prints from the simulation.
+    export RUST_TEST_NOCAPTURE=1
+    cargo_test "$package" --tests -- --exact --skip no_rule_is_broken
+    unset RUST_TEST_NOCAPTURE
+    summarise "the tests of $folder"
 }
 
+# Sets `code` to the assessment's exit status, unless that is 0.
 assess() {
-    code=0
     make_program --assess "$@" || code=$?
     case " $* " in *" --help "* | *" -h "*) [ "$code" != 0 ] || code=help ;; esac
     case $code in
     help) result=skipped && summarise "the challenge of $folder: FLAGS= asked for help" ;;
     0) result=passed && summarise "the challenge of $folder" ;;
     3) result=partial && summarise "the challenge of $folder: it passes, but not all checks ran as written" ;;
+    "$unfinished_run") fail 1 "the challenge of $folder" ;;
+    130) exit 130 ;;
     254 | 255) status=$code result=ERROR && summarise "the challenge of $folder was not tested: see the error above" ;;
     *) fail "$code" "the challenge of $folder" ;;
     esac

@@ -87,6 +87,15 @@ impl FirstFailure {
 }
 
 impl Failure {
+    /// Whether a run has stalled, has exceeded a limit, or has ended its program.
+    pub fn is_unfinished_run(&self) -> bool {
+        match self {
+            Failure::Unfinished { .. } => true,
+            Failure::Run(run) => run.outcome.is_endless,
+            _ => false,
+        }
+    }
+
     /// What went wrong, in a sentence or two.
     pub fn headline(&self) -> String {
         match self {

@@ -12,11 +12,14 @@ use super::exit::usage_status;
 use super::shared::status_line::StatusLine;
 use super::subprocess::runtime::until_ctrl_c;
 use super::subprocess::stage_program::StageProgram;
-use crate::assessment::{Assessed, Assessor, Assignment, ProgressListener, default_seeds};
+use crate::assessment::{Assessed, Assessor, Assignment, Failure, ProgressListener, default_seeds};
 use crate::options::Options;
 
 /// The exit status if the stage has passed, but not the whole challenge. `scripts/test.sh` doesn't count it as a failure.
 const PARTIAL_PASS: u8 = 3;
+
+/// The exit status if a run had to be stopped. `scripts/test.sh` then skips the stage's own tests, which might never end.
+const UNFINISHED_RUN: u8 = 4;
 
 /// Runs a challenge's checkpoints, sweep and rule tests, until one fails
 #[derive(Args)]
@@ -54,14 +57,16 @@ impl AssessArguments {
         let tester = &StageProgram::of(stage.clone(), Some(this_program), terminal);
         let seeds = seeds.unwrap_or_else(|| default_seeds(&requirements.flags));
 
-        let (has_passed, report) = until_ctrl_c(async {
+        let (report, result) = until_ctrl_c(async {
             let progress = &StageStatus { stage: &stage, line: &StatusLine::new() };
             let assessor = Assessor { requirements, seeds, tester, progress };
             let assessment = assessor.assess().await?;
-            Ok((assessment.result.is_ok(), assessor.report(&assessment).await?))
+            Ok((assessor.report(&assessment).await?, assessment.result))
         })?;
         print(&report)?;
-        Ok(if !has_passed {
+        Ok(if result.as_ref().is_err_and(Failure::is_unfinished_run) {
+            UNFINISHED_RUN
+        } else if result.is_err() {
             Verdict::Invalid.exit_status()
         } else if requirements.has_wrong_checker() {
             Verdict::Unknown.exit_status()

@@ -78,14 +78,25 @@ fn make_test_fails_exactly_if_the_assessment_or_a_test_of_the_reader_does() {
 
     folder.program(SIMULATION, "#!/bin/sh\nexit 1\n");
     for command in ["make test", "make test MODULE=mine"] {
-        let summary = "  passed   the tests of mine\n  FAILED   the challenge of mine\n";
+        let summary = "  FAILED   the challenge of mine\n  passed   the tests of mine\n";
         assert_contains(&folder.shell(command).fails(), summary);
     }
 
     folder.simulation("mine");
     folder.program("bin/cargo", &folder.read("bin/cargo").replace("*unoptimised*", "*mine*"));
-    let summary = "  FAILED   the tests of mine\n  passed   the challenge of mine\n";
+    let summary = "  passed   the challenge of mine\n  FAILED   the tests of mine\n";
     assert_contains(&folder.shell("FAIL=101 make test MODULE=mine").fails(), summary);
+}
+
+#[test]
+fn a_stages_own_tests_are_skipped_after_an_unfinished_run_or_ctrl_c() {
+    let folder = workspace();
+    folder.program(SIMULATION, "#!/bin/sh\nexit 4\n");
+    let summary = "  FAILED   the challenge of mine\n  skipped  the tests of mine: ";
+    assert_contains(&folder.shell("make test MODULE=mine").fails(), summary);
+    folder.program(SIMULATION, "#!/bin/sh\nexit 130\n");
+    assert_contains(&folder.shell("make test MODULE=mine").fails(), "Error 130");
+    assert_eq!(calls(&folder), "");
 }
 
 #[test]
