@@ -46,6 +46,7 @@ fn serve(book: &Path, port: &str, allowed_host: Option<&str>) -> Result<(), Erro
     let allowed_host = allowed_host.map(str::parse).transpose()?;
     let server = book_builder::Server::start(book, port, allowed_host)?;
     writeln!(stdout(), "The book is at http://{}. Ctrl-C stops the server.", server.address())?;
+    workbench::command::forward_hangup();
     loop {
         match server.follow() {
             Ok(true) => writeln!(stdout(), "Rebuilt the book after a change.")?,

@@ -10,6 +10,7 @@ use tokio::sync::mpsc;
 use world::error::Error;
 
 use super::ctrl_c::CtrlC;
+use super::hangup::forward_hangup;
 
 impl CtrlC {
     /// Listens for `SIGINT` (Ctrl-C), `SIGTERM` and, except under `nohup`, `SIGHUP`.
@@ -35,6 +36,7 @@ impl CtrlC {
             });
         }
         drop(listening);
+        forward_hangup();
         let listen = move || runtime.block_on(pending::<()>());
         thread::Builder::new().name("signals".into()).spawn(listen)?;
         Ok(CtrlC(Some(requests)))
