@@ -85,6 +85,7 @@ impl Screen {
         self.headline(Some(outcome.kind), &outcome.headline)?;
         if !outcome.text.is_empty() {
             print(&format!("\n{}\n", outcome.text))?;
+            print(&self.layout().hidden_error(&outcome.text).unwrap_or_default())?;
         }
         Ok(())
     }
@@ -130,7 +131,10 @@ impl ScreenLayout<'_> {
     fn command_and_links(&self, failed: &FailedRound, hints: Option<&str>) -> String {
         let mut text = String::new();
         if let Some(command) = &failed.command {
-            text += &format!("To run it: {command}\n");
+            // A terminal would wrap the line in the middle of a word.
+            let line = format!("To run it: {command}\n");
+            let needs_own_row = self.height(&line) > 1 && self.height(command) == 1;
+            text += &if needs_own_row { format!("To run it:\n{command}\n") } else { line };
         }
         let page = format!("Page: http://{}", self.address);
         if let Some(hints) = hints {
@@ -139,6 +143,16 @@ impl ScreenLayout<'_> {
             text.extend([hints.as_str(), if fits { "  " } else { "\n" }]);
         }
         text + &page + "\n"
+    }
+
+    /// Repeats the first line of the compiler's first error, if that line has scrolled off the screen.
+    fn hidden_error(&self, output: &str) -> Option<String> {
+        let output = strip_str(output).to_string();
+        let is_error = |line: &&str| line.starts_with("error: ") || line.starts_with("error[");
+        let first = output.lines().find(is_error)?;
+        // An empty row and the cursor's row follow the output.
+        let rows = self.height(&output[output.find(first)?..]) + 2;
+        (rows > self.rows?).then(|| self.prose(&format!("Scroll up for the first error:\n{first}")))
     }
 
     /// How many rows a text takes once the terminal has wrapped it.
@@ -251,6 +265,22 @@ mod tests {
             Hints: echo.md  Page: http://localhost:1\n";
         assert_eq!(footer(17), expected);
         assert_eq!(footer(18).lines().nth(1), Some("Smallest run of seed 1. Scroll up for more."));
+    }
+
+    #[test]
+    fn a_command_gets_its_own_row_if_that_keeps_it_whole() {
+        let command = "make simulate MODULE=my-broadcast SCENARIO=target/watch/my-broadcast.toml";
+        let failed = FailedRound { command: Some(command.into()), ..FailedRound::default() };
+        assert!(layout(80).footer(&failed, None).contains(&format!("To run it:\n{command}\n")));
+        assert!(layout(90).footer(&failed, None).contains(&format!("To run it: {command}\n")));
+    }
+
+    #[test]
+    fn a_compile_error_is_repeated_once_it_has_scrolled_away() {
+        let output =
+            |notes| format!("warning: unused\nerror: not `Send`\n{}", "note\n".repeat(notes));
+        assert_eq!(layout(80).hidden_error(&output(21)), None);
+        assert!(layout(80).hidden_error(&output(22)).unwrap().ends_with("\nerror: not `Send`\n"));
     }
 
     #[test]
