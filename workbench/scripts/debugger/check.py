@@ -155,7 +155,6 @@ def check_mistakes() -> None:
     expect(run(f"RUST_BACKTRACE=1 {SIMULATE}"), f"from {SERVER}:71")
 
     # A sleep is always interrupted inside the C library, so only in_gdb.py can have selected the caller's frame.
-    # In a busy loop, the line that gdb shows would depend on which instruction the interrupt lands on.
     block = "std::thread::sleep(Duration::from_secs(3600)); "
     insert_before("third(&node)", block)
     stall = run(SIMULATE)
@@ -163,8 +162,14 @@ def check_mistakes() -> None:
     command = re.findall(r"To debug it: (.*)", stall)[0]
     expect(run(command, "continue"), "SIGINT", f"at {SERVER}:71")
 
+    # The interrupt can land on any instruction of a busy loop, so the loop gets a function and a line of its own.
+    spin = "fn spin() { loop {} }"
+    insert_before("/// Sends", f"\n{spin}\n")
+    insert_before(block, "spin(); ")
+    expect(run(command, "continue"), "SIGINT", "my_bug::spin", spin)
+
     insert_before("/// Sends", "fn deep() -> u8 { std::hint::black_box(deep()) / 2 } ")
-    insert_before(block, "deep(); ")
+    insert_before("spin(); ", "deep(); ")
     expect(run(command, "continue"), "SIGSEGV", "my_bug::deep")
 
 
