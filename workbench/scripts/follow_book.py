@@ -3,9 +3,10 @@
 
 For each step, it types the chapter's `make new` and `make watch`, and pastes our solution. Then `make watch`,
 `make test` and `make progress` must all say that the stage meets its challenge. If a step keeps the previous stage,
-they must also agree on the old code. After a pass, `make watch` must name the book's next page, and offer Enter only if
-the next step keeps the stage. Then the script solves the exercises so far, and creates the servers that are wrong on
-purpose. Finally, `make test` must pass. The stages are removed again, unless a check fails.
+they must also agree on the old code. After a pass, `make watch` must lead only to the rest of the chapter, whose last
+line must link to the book's next page. It must mention Enter only if the next step keeps the stage. Then the script
+solves the exercises so far, and creates the servers that are wrong on purpose. Finally, `make test` must pass. The
+stages are removed again, unless a check fails.
 """
 
 import argparse
@@ -17,6 +18,7 @@ import shutil
 import signal
 import sys
 from dataclasses import dataclass
+from itertools import pairwise
 from pathlib import Path
 
 # A long sweep shows its progress, so only a build can be silent for minutes.
@@ -24,8 +26,7 @@ MAX_SILENCE_SECONDS = 900
 
 ESCAPE_SEQUENCE = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 END_OF_ROUND = re.compile(
-    r"^\d\d:\d\d:\d\d  .*( meets | passes |Invalid: |Unknown: |No verdict: "
-    r"|not compile|not finish|All runs are valid|No run failed)"
+    r"^\d\d:\d\d:\d\d  (\S+ meets |\S+ passes |Invalid: |Unknown: |No verdict: )"
 )
 
 
@@ -37,8 +38,8 @@ class Disagreement(Exception):
 class Step:
     challenge: str
     stage: str
+    page: str
     chapter: str
-    next_page: str
 
     def commands(self, goal: str) -> list[str]:
         return re.findall(rf"^make {goal} .*", self.chapter, re.MULTILINE)
@@ -59,14 +60,12 @@ def read_contents() -> list[str]:
 
 def read_course() -> list[Step]:
     steps = []
-    pages = read_contents()
     course = Path("book/course.toml").read_text()
     for challenge, table in re.findall(r"^([\w-]+) = \{(.*)\}", course, re.MULTILINE):
         keys = dict(re.findall(r'(\w+) = "([^"]*)"', table))
         page = f"book/src/{keys.get('chapter', challenge)}.md"
         stage = keys.get("stage", f"my-{challenge}")
-        next_page = pages[pages.index(page) + 1]
-        steps.append(Step(challenge, stage, Path(page).read_text(), next_page))
+        steps.append(Step(challenge, stage, page, Path(page).read_text()))
     return steps
 
 
@@ -157,17 +156,29 @@ def paste_solution(challenge: str, stage: str) -> None:
     )
 
 
-def check_next_step(watch: Terminal, passed: Step, following: Step) -> None:
+def check_links(passed: Step, following: Step) -> None:
+    """Checks that the last lines of the pages lead from one chapter to the next, and skip no page."""
+    pages = read_contents()
+    path = pages[pages.index(passed.page) : pages.index(following.page) + 1]
+    for page, next_page in pairwise(path):
+        last_line = Path(page).read_text().splitlines()[-1]
+        if f"]({Path(next_page).name})" not in last_line:
+            raise Disagreement(f"the last line of {page} does not link to {next_page}")
+
+
+def check_next_step(watch: Terminal, passed: Step, following: Step | None) -> None:
     """Checks what `make watch` has offered since its stage met the challenge of `passed`."""
     text = " ".join(watch.text().split())
     _, _, offer = text.partition(f"{passed.stage} meets {passed.challenge} ")
-    if passed.next_page not in offer:
-        raise watch.failure(f"does not send the reader to {passed.next_page}")
-    keeps_stage = following.stage == passed.stage
-    if ("press Enter" in offer) != keeps_stage:
-        raise watch.failure("must offer Enter exactly where the book keeps the stage")
-    if keeps_stage and "make new" in offer:
+    if f"Next: read the rest of {passed.page}." not in offer:
+        raise watch.failure(f"does not send the reader to the rest of {passed.page}")
+    if "make new" in offer or set(re.findall(r"book/src/\S+\.md", offer)) != {passed.page}:
         raise watch.failure("offers two next steps")
+    if following is None:
+        return
+    if ("press Enter" in offer) != (following.stage == passed.stage):
+        raise watch.failure("must mention Enter exactly where the book keeps the stage")
+    check_links(passed, following)
 
 
 class Reader:
@@ -183,7 +194,7 @@ class Reader:
         for previous, step in zip([None, *steps], steps):
             print(f"\n{step.challenge}", flush=True)
             self.solve(step, previous)
-        self.stop_watching()
+        self.leave(steps[-1], None)
         self.solve_exercises(pages_until(steps[-1]))
 
         progress = self.compare_with_progress()
@@ -211,7 +222,7 @@ class Reader:
         if not self.compare_watch_with_test(watch, step):
             raise watch.failure("rejects our solution")
 
-    def leave(self, passed: Step | None, following: Step) -> None:
+    def leave(self, passed: Step | None, following: Step | None) -> None:
         """Stops `make watch`, which makes the rest of its output readable, and checks what it has offered."""
         watch = self.watch
         self.stop_watching()
@@ -223,6 +234,7 @@ class Reader:
         if self.watch and self.presses_enter:
             watch = self.watch
             watch.wait_for(re.compile("press Enter"))
+            check_next_step(watch, previous, step)
             print("Enter", flush=True)
             watch.press(b"\n")
         else:

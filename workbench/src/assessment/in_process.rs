@@ -161,7 +161,7 @@ impl Tester for InProcess<'_> {
         Ok(Ok(String::new()))
     }
 
-    async fn test_rules(&self, _challenge: &str) -> Result<RuleTests, Error> {
+    async fn test_rules(&self, _: &str, _: &dyn Fn(&str)) -> Result<RuleTests, Error> {
         Ok(RuleTests::Absent)
     }
 

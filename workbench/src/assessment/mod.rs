@@ -52,7 +52,8 @@ pub trait Tester {
         each: impl FnMut(SeedOutcome) -> ControlFlow<()>,
     ) -> Result<SweepEnd, Error>;
 
-    async fn test_rules(&self, challenge: &str) -> Result<RuleTests, Error>;
+    /// Builds and runs the rule tests, and tells `doing` about their progress.
+    async fn test_rules(&self, challenge: &str, doing: &dyn Fn(&str)) -> Result<RuleTests, Error>;
 
     /// The command for a single run with these flags, as a person would type it without `make`.
     fn test_command(&self, flags: &[&str]) -> String;
@@ -198,7 +199,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
 
     async fn run_rule_tests(&self) -> Result<Result<String, Failure>, Error> {
         let Some(challenge) = &self.requirements.listed else { return Ok(Ok(String::new())) };
-        Ok(match self.tester.test_rules(challenge).await? {
+        Ok(match self.tester.test_rules(challenge, &|what| self.progress.doing(what)).await? {
             RuleTests::Absent => Ok(String::new()),
             RuleTests::Succeeded(output) => Ok(output),
             RuleTests::DoNotCompile(errors) => Err(Failure::RuleTestsDoNotCompile(errors)),

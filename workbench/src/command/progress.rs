@@ -1,7 +1,8 @@
 //! `workbench progress`: shows how far the user's own stages have come through the course.
 //!
 //! Each step gets one row. The stages that face its challenge are assessed until one of them meets it. Results aren't
-//! cached, so they always reflect the current code.
+//! cached, so they always reflect the current code. Parts that the user hasn't reached are only counted, because their
+//! rows would push the user's own off the screen.
 
 use std::path::{Path, PathBuf};
 
@@ -51,10 +52,15 @@ impl ProgressArguments {
         let ended = until_ctrl_c(table.print_rows());
 
         // After Ctrl-C, still show the failures so far.
-        let CourseTable { status, failures, first_open, assessed, completed, .. } = table;
+        let CourseTable {
+            status, failures, first_open, omitted_parts, assessed, completed, ..
+        } = table;
         drop(status);
         print(&format!("\n{failures}"))?;
         ended?;
+        if omitted_parts > 0 {
+            print(&format!("Not started: {}.\n", counted(omitted_parts, "other part")))?;
+        }
         print(&self.footnotes(workspace, &assessed))?;
         print(&next(course, first_open, &completed))?;
         Ok(0)
@@ -108,6 +114,7 @@ struct CourseTable<'a> {
     /// For each failure, a line with the command that explains it.
     failures: String,
     first_open: Option<&'a CourseStep>,
+    omitted_parts: usize,
     assessed: Vec<&'a str>,
     /// Each stage that has completed a step, with the step's challenge.
     completed: Vec<(&'a str, &'a str)>,
@@ -130,18 +137,27 @@ impl<'a> CourseTable<'a> {
             width,
             failures: String::new(),
             first_open: None,
+            omitted_parts: 0,
             assessed: vec![],
             completed: vec![],
         }
     }
 
     async fn print_rows(&mut self) -> Result<(), Error> {
-        for (index, step) in self.course.steps().iter().enumerate() {
-            if let Some(part) = &step.part {
-                self.print(&format!("{}{part}\n", if index == 0 { "" } else { "\n" }))?;
+        let course = self.course;
+        for (index, part) in course.steps().chunk_by(|_, next| next.part.is_none()).enumerate() {
+            let is_started = part.iter().any(|step| course.status(step) != StepStatus::NotStarted);
+            if self.first_open.is_some() && !is_started {
+                self.omitted_parts += 1;
+                continue;
             }
-            if !self.print_step(step).await? {
-                self.first_open.get_or_insert(step);
+            if let Some(title) = &part[0].part {
+                self.print(&format!("{}{title}\n", if index == 0 { "" } else { "\n" }))?;
+            }
+            for step in part {
+                if !self.print_step(step).await? {
+                    self.first_open.get_or_insert(step);
+                }
             }
         }
 
@@ -219,10 +235,9 @@ impl<'a> CourseTable<'a> {
             Err(_) => return Ok(StageResult::failed("has a mistake in its challenge", &test)),
         };
 
-        self.status.set(format!("building {stage}"));
         let simulate = self.arguments.programs.join(simulation_of(&stage_crate(stage).package));
         let tester = &StageProgram::of(stage.to_owned(), Some(simulate), Terminal::default());
-        if !tester.build().await?.status.success() {
+        if !tester.build(&|doing| self.status.set(doing)).await?.status.success() {
             return Ok(StageResult::failed("does not compile", &test));
         }
 

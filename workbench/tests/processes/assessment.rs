@@ -21,6 +21,7 @@ crate::tests![
     a_chapters_watch_command_gives_the_stage_its_challenge,
     a_stage_with_another_name_moves_on_only_if_it_meets_the_challenge,
     progress_shows_the_course_and_the_next_chapter,
+    progress_omits_the_parts_that_the_reader_has_not_reached,
     progress_reports_a_stage_that_does_not_compile,
     a_failing_experiment_does_not_undo_a_step,
 ];
@@ -188,6 +189,7 @@ fn the_commands_agree_on_where_to_debug_a_runaway() {
         assert_says(output, "To debug it: make debug MODULE=my-stage ");
         assert_says(output, " AT=n");
     }
+    assert_eq!(answers.test.code, Some(4), "`make test` then skips the stage's own tests");
 }
 
 fn the_commands_agree_on_a_stage_that_fails_only_a_rule_test() {
@@ -266,6 +268,16 @@ fn progress_shows_the_course_and_the_next_chapter() {
         "I. Sizes\n  small  my-stage meets it\n  large  -\n\nEach sweep had 10 seeds.\n\
          Next: make watch MODULE=my-stage CHALLENGE=large\nRead: book/src/large.md\n"
     );
+}
+
+fn progress_omits_the_parts_that_the_reader_has_not_reached() {
+    let output = progress(SERVER, |folder| {
+        let course =
+            "first.part = 'I'\nskipped.part = 'II'\nsmall.part = 'III'\nlarge.part = 'IV'\n";
+        append(&folder.join("book/course.toml"), course);
+    });
+    let parts = "I\n  first  -\n\nIII\n  small  my-stage meets it\n\n";
+    assert!(output.starts_with(&format!("{parts}Not started: 2 other parts.\n")), "{output}");
 }
 
 fn progress_reports_a_stage_that_does_not_compile() {

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::thread;
 
+use rustix::io::{FdFlags, fcntl_setfd};
 use rustix::process::Signal;
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{Winsize, tcsetwinsize};
@@ -24,7 +25,11 @@ crate::tests![
     a_save_during_a_build_cancels_the_build,
     a_stage_that_meets_its_challenge_can_continue_to_the_next,
     enter_continues_to_the_next_challenge,
-    only_the_button_keeps_a_stage_that_the_book_leaves_behind,
+    a_pass_leads_only_to_the_rest_of_its_chapter,
+    the_button_keeps_a_stage_that_the_book_leaves_behind,
+    a_build_shows_what_cargo_is_doing,
+    #[cfg(target_os = "linux")]
+    watch_ends_with_its_terminal_even_if_nobody_forwards_the_hangup,
     the_first_missed_checkpoint_is_explained_and_fails_the_challenge,
     a_challenge_is_met_only_if_no_rule_test_fails,
     a_failing_sweep_also_shows_a_broken_rule,
@@ -51,6 +56,7 @@ case $* in
     test*) exec sh my-stage/tests/rules.rs >&2;;
 esac
 echo $$ >>cargo.pids
+case $* in *--quiet*) ;; *) echo '    Blocking waiting for file lock on build directory' >&2;; esac
 source=$(cat my-stage/src/lib.rs)
 case $source in
     broken) echo 'error: my-stage/src/lib.rs is broken' >&2; exit 101;;
@@ -246,7 +252,7 @@ fn every_save_is_built_and_swept_and_shown() {
 
     watch.save("broken");
     let state = watch.wait_for("broken");
-    assert_eq!(state["headline"], "It does not compile.");
+    assert_eq!(state["headline"], "No verdict: it does not compile.");
     assert_eq!(state["text"], "error: my-stage/src/lib.rs is broken\n");
     assert_eq!(state["report_version"], Json::Null);
 
@@ -277,7 +283,7 @@ fn every_save_is_built_and_swept_and_shown() {
         finished.folder.path().join("target/watch/my-stage.toml").exists(),
         "it outlasts the fix"
     );
-    let broken = "  It does not compile.\n\nerror: my-stage/src/lib.rs is broken\n\n";
+    let broken = "  No verdict: it does not compile.\n\nerror: my-stage/src/lib.rs is broken\n\n";
     assert!(finished.stdout.contains(broken), "{}", finished.stdout);
     let (_, valid) = finished.stdout.split_once("  All runs are valid: ").expect("a headline");
     assert!(valid.contains("\nMessages        per op: "), "{}", finished.stdout);
@@ -443,6 +449,8 @@ fn a_stall_is_shown_once_and_not_run_again() {
 /// The user's end and the program's end of a new terminal.
 fn open_terminal() -> (File, File) {
     let user = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).expect("a terminal");
+    // If a child inherited this end, the terminal could not be closed.
+    fcntl_setfd(&user, FdFlags::CLOEXEC).expect("a descriptor");
     grantpt(&user).and_then(|()| unlockpt(&user)).expect("a terminal of ours");
     let path = ptsname(&user, vec![]).expect("its path").into_string().expect("a path");
     (user.into(), File::options().read(true).write(true).open(path).expect("its other end"))
@@ -487,7 +495,7 @@ fn a_challenge_is_met_only_if_no_rule_test_fails() {
             command
         }));
     let state = watch.wait_for("invalid");
-    assert_eq!(state["headline"], "All runs are valid, but a rule test fails.");
+    assert_eq!(state["headline"], "Invalid: all runs are valid, but a rule test fails.");
     assert_eq!(state["next"], Json::Null);
 
     write_rule_tests(&watch.folder, "(");
@@ -526,19 +534,63 @@ fn enter_continues_to_the_next_challenge() {
     watch.end();
 }
 
-fn only_the_button_keeps_a_stage_that_the_book_leaves_behind() {
-    let (_keyboard, terminal) = open_terminal();
-    let watch =
-        Watch::of(launcher("forwards", "--challenge my-stage --draw").with(|command, folder| {
-            fs::create_dir(folder.join("book")).expect("a folder");
-            let course = "small = {}\nlarge = { continues = 'small' }\n";
-            fs::write(folder.join("book/course.toml"), course).expect("a file");
-            command.stdin(terminal)
-        }));
+/// Watches a stage that meets `small`, with a keyboard and with this course.
+fn watch_in_course(course: &str) -> (File, Watch) {
+    let (keyboard, terminal) = open_terminal();
+    let launcher = launcher("forwards", "--challenge my-stage --draw").with(|command, folder| {
+        fs::create_dir(folder.join("book")).expect("a folder");
+        fs::write(folder.join("book/course.toml"), course).expect("a file");
+        command.stdin(terminal)
+    });
+    (keyboard, Watch::of(launcher))
+}
+
+fn a_pass_leads_only_to_the_rest_of_its_chapter() {
+    let (mut keyboard, mut watch) = watch_in_course("small.stage = 'a'\nlarge.stage = 'a'\n");
+    watch.running.wait_for("the next chapter will ask you to press Enter");
+    keyboard.write_all(b"\n").expect("a key");
+    wait_until("the last pass", || {
+        watch.state()["headline"].as_str()?.contains("meets large").then_some(())
+    });
+    watch.wait_for_end_of_round();
+    let passes = [
+        "meets small with 10 seeds. Next: read the rest of book/src/small.md. Built",
+        "meets large with 10 seeds. Next: read the rest of book/src/large.md. Built",
+    ];
+    assert_in_order(&watch.end().stdout, &passes);
+}
+
+fn the_button_keeps_a_stage_that_the_book_leaves_behind() {
+    let (_keyboard, watch) = watch_in_course("small = {}\nlarge = { continues = 'small' }\n");
     assert_eq!(watch.wait_for("valid")["next"], "large");
+    assert_eq!(watch.post("/next", &Json::Null).0, 200);
+    let is_next = || (watch.state()["title"] == "my-stage under large").then_some(());
+    wait_until("the next challenge", is_next);
     let Finished { stdout, stderr, .. } = watch.end();
-    assert!(stdout.contains("make new MODULE=my-large"), "{stdout}");
+    assert!(!stdout.contains("make new"), "{stdout}");
     assert!(!stderr.contains("Enter"), "{stderr}");
+}
+
+fn a_build_shows_what_cargo_is_doing() {
+    let watch = Watch::start("slow");
+    let blocked = "building my-stage: Blocking waiting for file lock on build directory";
+    wait_until("cargo's status", || (watch.state()["doing"] == blocked).then_some(()));
+    watch.save("broken");
+    assert_eq!(watch.wait_for("broken")["text"], "error: my-stage/src/lib.rs is broken\n");
+    watch.end();
+}
+
+#[cfg(target_os = "linux")]
+fn watch_ends_with_its_terminal_even_if_nobody_forwards_the_hangup() {
+    // Like make, this session leader gets SIGHUP, and then only waits for its child.
+    let leader = r#"exec setsid --ctty sh -c 'trap : HUP; "$@"; exit $?' sh "$0" "$@""#;
+    let (window, terminal) = open_terminal();
+    let launcher = launcher("forwards", FLAGS).after(leader);
+    let watch =
+        Watch::of(launcher.with(|command, folder| command.current_dir(folder).stdin(terminal)));
+    watch.wait_for("valid");
+    drop(window);
+    assert_eq!(watch.running.finish().code, Some(0));
 }
 
 fn valid_runs_that_may_mislead_say_so() {
@@ -590,7 +642,7 @@ fn a_save_during_a_build_cancels_the_build() {
 fn a_simulation_that_does_not_finish_is_reported() {
     let watch = Watch::start("no-such-server");
     let state = watch.wait_for("broken");
-    assert_eq!(state["headline"], "The simulation did not finish.");
+    assert_eq!(state["headline"], "No verdict: the simulation did not finish.");
     assert_eq!(state["text"], "there is no simulation of `no-such-server`\n");
     watch.save("forwards");
     watch.wait_for("valid");

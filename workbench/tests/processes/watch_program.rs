@@ -122,7 +122,7 @@ fn watch_waits_for_a_fix_if_the_program_is_missing_or_exits() {
     assert_contains(&watch.wait_for("broken")["text"], "err 40");
     fs::remove_file(watch.folder.join("project/node")).expect("our file");
     wait_until("its absence", || {
-        (watch.state()["headline"] == "The program is missing.").then_some(())
+        (watch.state()["headline"] == "No verdict: the program is missing.").then_some(())
     });
     save(&watch.folder, GOOD);
     watch.wait_for("valid");

@@ -33,14 +33,10 @@ pub fn in_colour(program: &Path, terminal: Terminal) -> Command {
     command
 }
 
-/// Runs a program without a terminal. Its process group is killed if the future is dropped or this process dies.
+/// Runs a program without a terminal, and writes `input` to its stdin. Its process group is killed if the future is
+/// dropped or this process dies.
 ///
 /// Fails if the program cannot be started.
-pub async fn run(command: &mut Command) -> Result<Finished, Error> {
-    run_with_input(command, &[]).await
-}
-
-/// Like [`run`], and writes `input` to the program's stdin.
 pub async fn run_with_input(command: &mut Command, input: &[u8]) -> Result<Finished, Error> {
     let mut stdout = String::new();
     let mut keep = |line: &str| {
@@ -51,7 +47,7 @@ pub async fn run_with_input(command: &mut Command, input: &[u8]) -> Result<Finis
     Ok(Finished { stdout, ..finished })
 }
 
-/// Like [`run`], and passes each line of stdout to `each`. If `each` returns `Break`, the program is killed.
+/// Runs a program without input, and passes each line of stdout to `each`. If `each` returns `Break`, the program is killed.
 pub async fn run_by_line(
     command: &mut Command,
     mut each: impl FnMut(&str) -> ControlFlow<()>,

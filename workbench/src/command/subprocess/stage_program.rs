@@ -12,6 +12,7 @@ use workbench_make::workspace::{StageCrate, Workspace};
 use world::error::{Error, WRONG_ARGUMENTS};
 use world::text::quoted;
 
+use super::cargo;
 use super::child::{self, Finished};
 use super::updates::Update;
 use crate::assessment::{RuleTests, SweepEnd, Tester};
@@ -43,12 +44,15 @@ impl StageProgram {
         StageProgram { stage, simulate, terminal }
     }
 
-    /// Builds the program. Cargo uses colours if our stdout supports them.
-    pub async fn build(&self) -> Result<Finished, Error> {
+    /// Builds the program, and tells `doing` what cargo is doing. Cargo uses colours if our stdout supports them.
+    pub async fn build(&self, doing: &dyn Fn(&str)) -> Result<Finished, Error> {
+        let building = format!("building {}", self.stage);
+        doing(&building);
         Workspace::read(Path::new("")).iter().for_each(touch_replaced_files);
         let colour = if self.terminal.has_colour { "always" } else { "never" };
         let build = Build::simulation(&stage_crate(&self.stage).package, Profile::Dev);
-        child::run(&mut build.command(&["--quiet", "--color", colour]).into()).await
+        let show = |status: &str| doing(&format!("{building}: {status}"));
+        cargo::run(&mut build.command(&["--color", colour]).into(), &show).await
     }
 
     /// Passes the program a [`Question`](crate::lab::Question) from the lab's web page. Returns the JSON answer.
@@ -105,14 +109,15 @@ impl Tester for StageProgram {
     }
 
     /// Builds the stage's rule tests, and runs them for a challenge.
-    async fn test_rules(&self, challenge: &str) -> Result<RuleTests, Error> {
+    async fn test_rules(&self, challenge: &str, doing: &dyn Fn(&str)) -> Result<RuleTests, Error> {
         let command = || rule_test_command(Path::new(""), &stage_crate(&self.stage), challenge);
         let Some((build, test)) = command().zip(command()) else { return Ok(RuleTests::Absent) };
-        let built = child::run(Command::from(build).arg("--no-run")).await?;
+        let show = |status: &str| doing(&format!("rule tests: {status}"));
+        let built = cargo::run(Command::from(build).arg("--no-run"), &show).await?;
         if !built.status.success() {
             return Ok(RuleTests::DoNotCompile(built.stderr));
         }
-        let Finished { status, stderr, .. } = child::run(&mut test.into()).await?;
+        let Finished { status, stderr, .. } = cargo::run(&mut test.into(), &show).await?;
         // Cargo repeats the compiler's warnings, and adds a line of its own after a failure.
         let lines = stderr.strip_prefix(&built.stderr).unwrap_or(&stderr).split_inclusive('\n');
         let text = lines.filter(|line| !line.contains("test failed, to rerun")).collect();

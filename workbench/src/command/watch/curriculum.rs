@@ -15,22 +15,29 @@ pub struct Curriculum(pub Assignment);
 #[derive(Debug)]
 pub struct RoundSetup {
     pub requirements: Requirements,
+    /// What to do after a pass, in a sentence or two.
+    pub next_step: Option<String>,
     pub next: Option<NextChallenge>,
     /// Where the hints of the challenge's chapter are, if it is part of the course.
     pub hints: Option<String>,
 }
 
+/// The next challenge, if it has the same workload. The page's button then gives it to the watched server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NextChallenge {
     pub name: String,
-    /// The command that starts this challenge. `None` if the user keeps their stage or program.
-    pub command: Option<String>,
-    /// Whether the watched server can continue to it with the page's button, even if the chapter starts another stage.
-    pub has_same_workload: bool,
-    /// The path of its chapter, if it is part of the course.
-    pub chapter: Option<String>,
-    /// The path of the book's next page, if that comes before the chapter.
-    pub earlier_page: Option<String>,
+    pub enter: EnterKey,
+}
+
+/// Whether Enter continues to the next challenge, like the page's button.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum EnterKey {
+    /// The next chapter starts another stage.
+    Ignored,
+    /// The next chapter keeps the stage, and tells the reader to press Enter.
+    ForNextChapter,
+    /// The server follows no chapters, so it can continue at once.
+    Offered,
 }
 
 impl Curriculum {
@@ -39,55 +46,46 @@ impl Curriculum {
     /// Fails if there is no such challenge.
     pub fn setup(&self) -> Result<RoundSetup, Error> {
         let requirements = self.0.requirements()?;
-        let Some(listed) = &requirements.listed else {
-            return Ok(RoundSetup { requirements, next: None, hints: None });
-        };
+        let mut setup = RoundSetup { requirements, next_step: None, next: None, hints: None };
+        let Some(listed) = &setup.requirements.listed else { return Ok(setup) };
         let catalogue = Catalogue::open()?;
         let course = catalogue.course()?;
         let challenges = catalogue.challenges()?;
-        let current = challenges.iter().find(|challenge| challenge.name == *listed);
-        let next = current.and_then(|current| self.next(current, &course, &challenges));
-        let hints = course.step(listed).map(|step| format!("{}#your-turn", step.chapter));
-        Ok(RoundSetup { requirements, next, hints })
+        setup.hints = course.step(listed).map(|step| format!("{}#your-turn", step.chapter));
+        let Some(met) = challenges.iter().find(|challenge| challenge.name == *listed) else {
+            return Ok(setup);
+        };
+
+        if let (Some(stage), Some(step)) = (self.0.subject.stage(), course.step(listed)) {
+            // Most of a chapter comes after its task, and its last line links to the next page. An exercise may be anywhere.
+            if !course.is_exercise(stage) {
+                setup.next_step = Some(format!("Next: read the rest of {}.", step.chapter));
+            }
+            setup.next = next_in_course(met, &course, &challenges);
+        } else if let Some(next) = next_challenge(&challenges, listed) {
+            // A program, or a challenge outside the course, continues with the next line of `challenges.mk`.
+            let name = next.name.clone();
+            let mut next_step = format!("Next: {name}");
+            if next.workload() == met.workload() {
+                setup.next = Some(NextChallenge { name, enter: EnterKey::Offered });
+            } else {
+                next_step += &self.how_to_start(next, &challenges);
+            }
+            if let Some(step) = course.step(&next.name) {
+                next_step += &format!(". Read {}", step.chapter);
+            }
+            setup.next_step = Some(next_step + ".");
+        }
+        Ok(setup)
     }
 
-    /// The challenge after `met`. A stage follows the course. A program, or a challenge outside the course, continues
-    /// with the next line of `challenges.mk`.
-    fn next(
-        &self,
-        met: &Challenge,
-        course: &Course,
-        challenges: &[Challenge],
-    ) -> Option<NextChallenge> {
-        if let (Some(stage), Some(step)) = (self.0.subject.stage(), course.step(&met.name)) {
-            let next = course.after(&met.name)?;
-            let command = course.command(next, Some((stage, &met.name)));
-            let listed = challenges.iter().find(|one| one.is_listed() && next.is_for(&one.name))?;
-            return Some(NextChallenge {
-                name: listed.name.clone(),
-                has_same_workload: listed.workload() == met.workload(),
-                command: (next.stage != step.stage).then(|| command.to_string()),
-                chapter: Some(next.chapter.clone()),
-                earlier_page: step.next_page.clone().filter(|page| *page != next.chapter),
-            });
+    /// A clause with what the user must type to start `next`, which has another workload.
+    fn how_to_start(&self, next: &Challenge, challenges: &[Challenge]) -> String {
+        if self.0.subject.stage().is_none() {
+            return format!(", with another workload (--challenge {})", next.name);
         }
-        let next = next_challenge(challenges, &met.name)?;
-        let has_same_workload = next.workload() == met.workload();
-        Some(NextChallenge {
-            name: next.name.clone(),
-            has_same_workload,
-            command: (!has_same_workload).then(|| self.command_for(next, challenges)),
-            chapter: course.step(&next.name).map(|step| step.chapter.clone()),
-            earlier_page: None,
-        })
-    }
-
-    /// What the user must type to start `next`: a command for another stage, or the `--challenge` flag for a program.
-    fn command_for(&self, next: &Challenge, challenges: &[Challenge]) -> String {
-        match self.0.subject.stage() {
-            Some(_) => watch_command(next, stages_for(challenges, next).next()),
-            None => format!("--challenge {}", next.name),
-        }
+        let command = watch_command(next, stages_for(challenges, next).next());
+        format!(", with another stage ({command})")
     }
 
     /// Gives a chapter's own `make watch` command the same effect as Enter. If the stage has another name, or another
@@ -154,6 +152,19 @@ impl Curriculum {
     }
 }
 
+/// The course's step after `met`, if it has the same workload.
+fn next_in_course(
+    met: &Challenge,
+    course: &Course,
+    challenges: &[Challenge],
+) -> Option<NextChallenge> {
+    let (step, next) = (course.step(&met.name)?, course.after(&met.name)?);
+    let listed = challenges.iter().find(|one| one.is_listed() && next.is_for(&one.name))?;
+    let enter = if next.stage == step.stage { EnterKey::ForNextChapter } else { EnterKey::Ignored };
+    (listed.workload() == met.workload())
+        .then(|| NextChallenge { name: listed.name.clone(), enter })
+}
+
 #[cfg(test)]
 mod tests {
     use std::fs;
@@ -161,16 +172,14 @@ mod tests {
     use workbench_make::Workspace;
 
     use super::*;
-    use crate::assessment::Assessed;
 
     /// What follows the challenge `met`, for a reader whose only stage is called `stage`.
-    fn after(met: &str, stage: &str) -> NextChallenge {
+    fn after(met: &str, stage: &str) -> Option<NextChallenge> {
         let folder = tempfile::tempdir().unwrap();
         let manifest = format!("[package.metadata.stage]\nflags = '$({met})'\n");
         for (parent, name, text) in [
             ("workbench", "challenges.mk", "a = -w echo\nb = -w echo --rate 9\nc = -w kafka\n"),
             ("book", "course.toml", "a = {}\nb = { continues = 'a' }\nc = {}\n"),
-            ("book/src", "SUMMARY.md", "[A](a.md)\n[B](b.md)\n[Review](review.md)\n[C](c.md)\n"),
             (stage, "Cargo.toml", &manifest),
             (&format!("{stage}/tests"), "challenge.rs", ""),
         ] {
@@ -180,30 +189,18 @@ mod tests {
         let workspace = Workspace::read(folder.path()).unwrap();
         let challenges = workspace.challenges().unwrap();
         let met = challenges.iter().find(|one| one.name == met).unwrap();
-        let subject = Assessed::Stage(stage.into());
-        let curriculum =
-            Curriculum(Assignment { subject, challenge: None, flags: vec![], draws: true });
-        curriculum.next(met, &Course::read(&workspace).unwrap(), &challenges).unwrap()
+        next_in_course(met, &Course::read(&workspace).unwrap(), &challenges)
     }
 
     #[test]
     fn a_stage_can_continue_with_its_workload_although_the_chapter_copies_it() {
-        let next = after("a", "mine");
-        assert_eq!(next.command.unwrap(), "make new MODULE=my-b FROM=mine CHALLENGE=b");
-        assert!(next.has_same_workload);
-        assert!(!after("b", "mine").has_same_workload);
-    }
-
-    #[test]
-    fn a_page_between_two_chapters_is_not_skipped() {
-        assert_eq!(after("a", "mine").earlier_page, None);
-        assert_eq!(after("b", "mine").earlier_page.unwrap(), "book/src/review.md");
+        let next = NextChallenge { name: "b".into(), enter: EnterKey::Ignored };
+        assert_eq!(after("a", "mine"), Some(next));
+        assert_eq!(after("b", "mine"), None);
     }
 
     #[test]
     fn a_stage_with_the_name_of_the_next_challenge_does_not_hide_it() {
-        let next = after("a", "b");
-        assert_eq!(next.name, "stage-b");
-        assert_eq!(next.command.unwrap(), "make new MODULE=my-b FROM=b CHALLENGE=b");
+        assert_eq!(after("a", "b").unwrap().name, "stage-b");
     }
 }

@@ -114,12 +114,7 @@ impl FailedRound {
 impl ShownRun {
     /// A sentence such as `Invalid: value 0 was lost.`
     fn verdict(&self) -> String {
-        let verdict = match self.diagnosis.verdict {
-            None => "No verdict",
-            Some(Verdict::Unknown) => "Unknown",
-            Some(_) => "Invalid",
-        };
-        format!("{verdict}: {}.", as_clause(&self.diagnosis.problem))
+        failing_headline(self.diagnosis.verdict, &self.diagnosis.problem)
     }
 
     /// Where the run came from, as in `Smallest run of seed 1`.
@@ -139,6 +134,16 @@ impl ShownRun {
             None => format!("{}.", self.title()),
         }
     }
+}
+
+/// The result of a round that hasn't passed. Scripts recognise it by its first words, so every such round uses this.
+pub fn failing_headline(verdict: Option<Verdict>, problem: &str) -> String {
+    let verdict = match verdict {
+        None => "No verdict",
+        Some(Verdict::Unknown) => "Unknown",
+        Some(_) => "Invalid",
+    };
+    format!("{verdict}: {}.", as_clause(problem))
 }
 
 /// Ends each text with an empty line, and omits the empty texts.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::curriculum::NextChallenge;
-use super::failed_round::{FailedRound, FailurePart, ShownRun};
+use super::failed_round::{FailedRound, FailurePart, ShownRun, failing_headline};
 
 /// A round's result so far, ready to display.
 #[derive(Debug, Clone)]
@@ -56,8 +56,8 @@ pub trait Observer {
 }
 
 impl RoundOutcome {
-    pub fn broken(headline: &str, text: String) -> RoundOutcome {
-        RoundOutcome::of(RoundKind::Broken, headline, text)
+    pub fn broken(problem: &str, text: String) -> RoundOutcome {
+        RoundOutcome::of(RoundKind::Broken, &failing_headline(None, problem), text)
     }
 
     /// A valid outcome that has nothing to show yet.

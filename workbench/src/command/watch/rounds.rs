@@ -16,7 +16,7 @@ use world::text::{quoted, wrap};
 
 use super::authors::Change;
 use super::changes::{FileChanges, announcement};
-use super::curriculum::{Curriculum, NextChallenge};
+use super::curriculum::{Curriculum, EnterKey, NextChallenge};
 use super::enter::on_enter;
 use super::failed_round::{FailedRound, FailurePart};
 use super::interruption::Interruption;
@@ -193,10 +193,19 @@ impl Watch {
     }
 
     fn offer_next_challenge(&self, outcome: &RoundOutcome) {
-        let Some(NextChallenge { name, command: None, .. }) = &outcome.next else { return };
-        let enter = if self.terminal.has_stdin { "Enter, or " } else { "" };
-        let offer =
-            format!("To continue to {name} with this server, press {enter}the button on the page.");
+        let Some(NextChallenge { name, enter }) = &outcome.next else { return };
+        let offer = match enter {
+            EnterKey::Offered => {
+                let enter = if self.terminal.has_stdin { "Enter, or " } else { "" };
+                format!(
+                    "To continue to {name} with this server, press {enter}the button on the page."
+                )
+            }
+            EnterKey::ForNextChapter if self.terminal.has_stdin => {
+                "Leave this running: the next chapter will ask you to press Enter.".to_owned()
+            }
+            EnterKey::ForNextChapter | EnterKey::Ignored => return,
+        };
         print_stderr(wrap("", "", &offer).trim_end());
     }
 

@@ -52,7 +52,7 @@ pub(super) fn add_rule_tests(root: &Path, stage: &str, challenge: &str) -> Resul
 #[doc(hidden)]
 pub fn rule_test_command(root: &Path, stage: &StageCrate, challenge: &str) -> Option<Command> {
     let mut command = cargo();
-    command.args(["test", "--quiet", "--package", &stage.package, "--test", "rules"]);
+    command.args(["test", "--package", &stage.package, "--test", "rules"]);
     // With the simulation's profile, the stage isn't compiled again.
     command.args(["--profile", "dev"]);
     command.env(CHALLENGE_VARIABLE, challenge).env("RUST_TEST_NOCAPTURE", "1");

@@ -8,6 +8,7 @@ use serde::Serialize;
 use tokio::sync::mpsc;
 use world::error::Error;
 
+use super::curriculum::EnterKey;
 use super::round_outcome::{RoundKind, RoundOutcome};
 use super::subject::STORE;
 use crate::http::{HttpResponse, LocalServer};
@@ -134,7 +135,7 @@ impl WatchPage {
         shown.command = command;
         shown.smallest = failure.as_ref().and_then(|failed| failed.scenario.clone());
         shown.next = next.as_ref().map(|next| next.name.clone());
-        shown.keeps_stage = next.as_ref().is_some_and(|next| next.command.is_none());
+        shown.keeps_stage = next.as_ref().is_some_and(|next| next.enter != EnterKey::Ignored);
         let report = report.clone().unwrap_or_default();
         if report != shown.report || shown.report_version.is_none() {
             shown.report_version = shown.text.is_none().then_some(shown.version);
@@ -180,5 +181,30 @@ impl WatchPage {
     fn state(&self) -> Vec<u8> {
         // Serializing these types can't fail.
         serde_json::to_vec(&*self.shown.lock()).unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::command::watch::curriculum::NextChallenge;
+
+    #[test]
+    fn only_the_button_continues_if_the_next_chapter_starts_another_stage() {
+        for (enter, continues) in [
+            (EnterKey::Ignored, false),
+            (EnterKey::ForNextChapter, true),
+            (EnterKey::Offered, true),
+        ] {
+            let (next_requests, mut requests) = mpsc::channel(1);
+            let page = WatchPage { shown: Arc::default(), next_requests };
+            let next = Some(NextChallenge { name: "large".into(), enter });
+            page.found(&RoundOutcome { next, ..RoundOutcome::valid() });
+
+            page.press_enter();
+            assert_eq!(requests.try_recv().is_ok(), continues, "{enter:?}");
+            page.request_next();
+            assert_eq!(requests.try_recv().as_deref(), Ok("large"), "{enter:?}");
+        }
     }
 }

@@ -12,11 +12,12 @@ use std::fmt;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use world::checker::Verdict;
 use world::error::Error;
 use world::text::wrap;
 
-use super::curriculum::{NextChallenge, RoundSetup};
-use super::failed_round::{FailedRound, FailurePart};
+use super::curriculum::RoundSetup;
+use super::failed_round::{FailedRound, FailurePart, failing_headline};
 use super::interruption::Interruption;
 use super::round_outcome::{Observer, RoundOutcome};
 use super::subject::WatchSubject;
@@ -92,13 +93,15 @@ impl<O: Observer> Round<'_, O> {
 
     /// Shows a failure that no single run has caused.
     fn without_run(&self, failure: &Failure, swept: &Swept, build: Option<&Build>) -> RoundOutcome {
-        let mut failed = FailedRound { headline: failure.headline(), ..self.failed_round(build) };
+        let mut failed = self.failed_round(build);
         match failure {
             Failure::NoEvidence(_) => {
+                failed.headline = failing_headline(Some(Verdict::Unknown), &failure.headline());
                 failed.notes = failure.details();
                 failed.advice += &self.assessor().warnings(swept);
             }
             Failure::BrokenRule(output) => {
+                failed.headline = failing_headline(Some(Verdict::Invalid), &failure.headline());
                 failed.broken_rule = Some(output.clone());
                 let challenge = self.setup.requirements.listed.as_deref().unwrap_or_default();
                 failed.command =
@@ -115,7 +118,10 @@ impl<O: Observer> Round<'_, O> {
     /// Completes the outcome of a round that has passed. `took` is a sentence about the round's duration.
     fn passed(&self, run: RoundOutcome, swept: &Swept, took: &str) -> RoundOutcome {
         let pass = self.setup.requirements.describe_pass(self.seeds);
-        let mut headline = format!("{pass}{} {took}", self.what_is_next());
+        let mut headline = match &self.setup.next_step {
+            Some(next_step) => format!("{pass} {next_step} {took}"),
+            None => format!("{pass} {took}"),
+        };
         // The warnings go into the headline, because the page shows no other text above the report.
         for warning in swept.tally.warnings() {
             headline += &format!(" Warning: {warning}.");
@@ -126,32 +132,7 @@ impl<O: Observer> Round<'_, O> {
         let is_new = |line: &&str| !run.text.contains(line);
         let warnings: String = warnings.split_inclusive('\n').filter(is_new).collect();
         let text = run.text + &swept.tally.costs() + &warnings;
-        let next = self.setup.next.as_ref().filter(|next| next.has_same_workload);
-        RoundOutcome { headline, text, next: next.cloned(), ..run }
-    }
-
-    /// Sentences that name the next step: the book's next page, and the challenge that it sets.
-    fn what_is_next(&self) -> String {
-        let Some(NextChallenge { name, command, chapter, earlier_page, .. }) = &self.setup.next
-        else {
-            return String::new();
-        };
-        if let Some(page) = earlier_page {
-            return format!(" Next: read {page}.");
-        }
-        let mut text = match (command, self.subject) {
-            (None, _) => format!(" Next: {name}."),
-            (Some(command), WatchSubject::Stage(_)) => {
-                format!(" Next: {name}, with another stage ({command}).")
-            }
-            (Some(command), WatchSubject::Program(_)) => {
-                format!(" Next: {name}, with another workload ({command}).")
-            }
-        };
-        if let Some(chapter) = chapter {
-            text += &format!(" Read {chapter}.");
-        }
-        text
+        RoundOutcome { headline, text, next: self.setup.next.clone(), ..run }
     }
 }
 
@@ -167,9 +148,9 @@ impl<O: Observer> Tester for Round<'_, O> {
         read_outcomes(|flags| self.subject.command("outcomes", flags), &flags, count, each).await
     }
 
-    async fn test_rules(&self, challenge: &str) -> Result<RuleTests, Error> {
+    async fn test_rules(&self, challenge: &str, doing: &dyn Fn(&str)) -> Result<RuleTests, Error> {
         match self.subject {
-            WatchSubject::Stage(stage) => stage.test_rules(challenge).await,
+            WatchSubject::Stage(stage) => stage.test_rules(challenge, doing).await,
             WatchSubject::Program(_) => Ok(RuleTests::Absent),
         }
     }

@@ -2,10 +2,8 @@
 
 use std::cell::RefCell;
 use std::fs;
-use std::pin::pin;
-use std::time::Duration;
 
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 use world::error::Error;
 
 use super::{Build, Round};
@@ -14,13 +12,11 @@ use crate::command::subprocess::child::Finished;
 use crate::command::subprocess::stage_program::StageProgram;
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took};
 
-/// A longer build probably includes the workbench, which depends on crates that a stage can reconfigure, such as tokio.
-const SLOW_BUILD: Duration = Duration::from_secs(20);
-
 impl<O: Observer> Round<'_, O> {
     pub(super) async fn run_stage(&self, stage: &StageProgram) -> Result<RoundOutcome, Error> {
         let start = Instant::now();
-        let Finished { status, stderr, .. } = self.build(stage).await?;
+        let Finished { status, stderr, .. } =
+            stage.build(&|what| self.observer.doing(what)).await?;
         if !status.success() {
             return Ok(RoundOutcome::broken("It does not compile.", stderr));
         }
@@ -40,17 +36,6 @@ impl<O: Observer> Round<'_, O> {
             Err(Failure::Run(failing)) => self.show_failure(&failing, &swept, Some(&build)).await,
             Err(failure) => Ok(self.without_run(&failure, &swept, Some(&build))),
         }
-    }
-
-    async fn build(&self, stage: &StageProgram) -> Result<Finished, Error> {
-        self.observer.doing(&format!("building {}", stage.stage));
-        let mut build = pin!(stage.build());
-        if let Ok(built) = timeout(SLOW_BUILD, &mut build).await {
-            return built;
-        }
-        self.observer
-            .doing(&format!("building {}, and any crate whose features are new", stage.stage));
-        build.await
     }
 
     fn remove_stored_runs(&self) -> Result<(), Error> {
