@@ -172,7 +172,9 @@ def check_next_step(watch: Terminal, passed: Step, following: Step | None) -> No
     _, _, offer = text.partition(f"{passed.stage} meets {passed.challenge} ")
     if f"Next: read the rest of {passed.page}." not in offer:
         raise watch.failure(f"does not send the reader to the rest of {passed.page}")
-    if "make new" in offer or set(re.findall(r"book/src/\S+\.md", offer)) != {passed.page}:
+    if "make new" in offer or set(re.findall(r"book/src/\S+\.md", offer)) != {
+        passed.page
+    }:
         raise watch.failure("offers two next steps")
     if following is None:
         return
