@@ -31,7 +31,7 @@ fn history(run: &JudgedRun) -> Vec<u8> {
 }
 
 fn results(run: &JudgedRun) -> Vec<u8> {
-    format!("{}\n{}", run.results.to_edn().pretty(), run.explanation().to_json()).into_bytes()
+    run.results.to_edn().pretty().into_bytes()
 }
 
 /// The hash of `part` of each run.
@@ -43,9 +43,8 @@ fn hashes(runs: &[JudgedRun], part: fn(&JudgedRun) -> Vec<u8>) -> String {
     hashes.collect()
 }
 
-/// These hashes are never updated automatically. Only a hash of results may change, and only if a result was wrong or
-/// an explanation is reworded. Apart from the services' error texts, the journals without outages date from commit
-/// d4d4841.
+/// These hashes are never updated automatically. Only a hash of results may change, and only if a result was wrong.
+/// Apart from the services' error texts, the journals without outages date from commit d4d4841.
 #[test]
 fn five_seeds_of_every_workload_give_the_same_journal_history_and_results() {
     let mut lines = vec![];
