@@ -51,10 +51,11 @@ impl FirstFailure {
         }
     }
 
-    /// How many requests must succeed in a checkpoint depends on exactly when they are sent, and to which nodes. A
-    /// correct server could fail the few that shrinking would leave, for example before it has elected a leader.
     pub fn is_shrinkable(&self) -> bool {
-        self.outcome.is_shrinkable() && (self.missed.is_none() || self.outcome.has_violation())
+        match self.missed {
+            Some(_) => self.outcome.is_shrinkable_checkpoint(),
+            None => self.outcome.is_shrinkable(),
+        }
     }
 
     pub fn headline(&self) -> String {

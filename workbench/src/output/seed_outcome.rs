@@ -163,6 +163,14 @@ impl SeedOutcome {
         self.has_failed() && self.why_not_shrinkable().is_none()
     }
 
+    /// Whether this run is shrunk if it is a checkpoint's. How many requests must succeed in a checkpoint depends on
+    /// exactly when they are sent, and to which nodes. A correct server could fail the few that shrinking would leave,
+    /// for example before it has elected a leader.
+    #[doc(hidden)]
+    pub fn is_shrinkable_checkpoint(&self) -> bool {
+        self.is_shrinkable() && self.has_violation()
+    }
+
     /// Whether this run should replace `earlier` as the sweep's example of a failure.
     pub(crate) fn is_better_example_than(&self, earlier: Option<&SeedOutcome>) -> bool {
         self.has_failed() && earlier.is_none_or(|earlier| self.severity() > earlier.severity())

@@ -2,7 +2,8 @@
 //!
 //! The liveness check and the checks after it add steps to the end of a run. The simulator generates these steps, so
 //! shrinking can't remove them one by one. If one of these checks found the failure, we keep that check. Otherwise,
-//! we replace the checks with ordinary scenario steps, which shrinking can remove.
+//! we replace the checks with ordinary scenario steps, which shrinking can remove. Those steps must keep the check's
+//! guarantee that the nodes which it isolates get no more requests.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use world::checker::Finding;
 use world::compact::SortCompact;
 use world::plan::generator::Assignment;
 use world::plan::node_faults::NodeFault;
-use world::plan::scenario::{Action, Step};
+use world::plan::scenario::{Action, FaultKind, Step};
 use world::record::history::{History, Value};
 use world::record::liveness::probes;
 use world::record::membership::MembershipHistory;
@@ -172,6 +173,33 @@ impl Case {
         let unfinished =
             since.into_values().map(|start| end.map_or(Duration::MAX, |end| end.since(start)));
         unfinished.fold(longest, Duration::max)
+    }
+
+    /// Whether the liveness check makes the only partitions. A correct server may then rely on getting no request while
+    /// it is isolated. For example, the primary of an asynchronous backup would acknowledge a write that is then lost.
+    pub(super) fn is_partitioned_only_by_checks(&self) -> bool {
+        self.options.added().liveness.is_some() && self.split_off(FaultKind::Partition).0.is_empty()
+    }
+
+    /// Whether a request may go to a node that can't reach any other node.
+    pub(super) fn has_request_at_isolated_node(&self) -> bool {
+        /// A partition that starts in the same tick of the timers as a request may drop that request's messages.
+        const TICK: Duration = Duration::from_millis(1);
+        let steps = &self.scenario.steps;
+        let changes: Vec<&Step> = steps
+            .iter()
+            .filter(|step| matches!(step.action, Action::Partition(_) | Action::Heal))
+            .collect();
+        steps.iter().any(|step| {
+            let Action::Operation { assignment, .. } = step.action else { return false };
+            let latest = changes.iter().rfind(|change| change.at < step.at + TICK);
+            let Some(Step { action: Action::Partition(partition), .. }) = latest else {
+                return false;
+            };
+            let Assignment::Node(node) = assignment else { return true };
+            let cut_links = partition.pairs().filter(|&(src, dest)| src == node && dest != node);
+            cut_links.count() + 1 == self.options.nodes.count()
+        })
     }
 
     /// Whether the case has a downtime check, but too few nodes to cut off a minority.

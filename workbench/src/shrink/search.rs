@@ -21,6 +21,8 @@ pub struct Search<J> {
     pub judge: J,
     /// Candidates with a longer outage than this are skipped.
     max_outage: Option<Duration>,
+    /// Whether candidates that send a request to an isolated node are skipped.
+    spares_isolated_nodes: bool,
     /// Whether idle nodes keep sending messages, such as heartbeats. If so, a shorter run is much cheaper to simulate.
     pub is_time_expensive: bool,
     /// Whether `keep_if_fails_with_some_seed` tries other seeds after the case's own seed.
@@ -44,6 +46,7 @@ impl<J: Judge> Search<J> {
     pub(super) fn new(judge: J, case: Case, failure: FailureKind) -> Search<J> {
         Search {
             max_outage: case.max_outage(failure),
+            spares_isolated_nodes: case.is_partitioned_only_by_checks(),
             is_time_expensive: false,
             tries_other_seeds: true,
             judge,
@@ -82,6 +85,7 @@ impl<J: Judge> Search<J> {
         };
         match self.failure {
             _ if self.max_outage.is_some_and(|max| case.longest_outage() > max) => true,
+            _ if self.spares_isolated_nodes && case.has_request_at_isolated_node() => true,
             _ if case.is_missing_a_minority() => true,
             failure if failure.is_after_faults() => case.is_unfair_to_liveness(&self.best),
             FailureKind::Found(_) => is_idle(case) && !is_idle(&self.best),

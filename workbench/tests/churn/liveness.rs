@@ -1,12 +1,18 @@
 //! `--liveness`: after the faults, a bare majority must answer in time.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
+use common::{Handler, Mutex, Node};
 use known_bad::registers::KeysInMemory;
 use known_bad::transactions::one_node::{OneNode, Serial};
 use runner::cluster::tasks::Program;
+use serde_json::{Value as Json, json};
+use workbench::options::Options;
 use workbench::shrink::{FailureKind, Shrunk, shrink};
 use world::checker::{Finding, Verdict};
+use world::plan::liveness::LivenessCheck;
+use world::plan::scenario::ScenarioFile;
 use world::record::liveness::probes;
 use world::time::Time;
 
@@ -16,7 +22,7 @@ use super::{explanation, findings, rejection, run, run_scenario};
 const CHURN: &str =
     "-w unique-ids --node-count 5 --nemesis partition,kill --liveness 5 --churn --draw";
 
-fn shrunk<H: common::Handler>(seed: u64) -> Shrunk {
+fn shrunk<H: Handler>(seed: u64) -> Shrunk {
     shrink(&Program::of::<H>(), &CHURN.parse().unwrap(), seed, |_, _| true).unwrap()
 }
 
@@ -149,6 +155,48 @@ fn another_failure_shrinks_to_a_run_without_the_check() {
     let Shrunk { case, .. } = shrunk::<Forgets>(seed);
     assert_eq!(case.size(), "2 operations, 1 node and 1 kill");
     assert!(!case.options.render_scenario(&case.scenario, case.seed).contains("liveness"));
+}
+
+/// Each node counts from 1. But if n1 can't reach n0 for its first request, it repeats the first ID of n0.
+struct TakesOver {
+    node: Node,
+    count: Mutex<u64>,
+}
+
+impl Handler for TakesOver {
+    type Request = Json;
+    type Response = Json;
+
+    fn init(node: Node) -> Self {
+        TakesOver { node, count: Mutex::default() }
+    }
+
+    async fn handle(&self, request: Json) -> common::Result<Json> {
+        let ping = json!({"type": "ping"});
+        if request["type"] == "ping" {
+            return Ok(ping);
+        }
+        let is_cut_off = self.node.id() == "n1"
+            && self.node.rpc::<Json>("n0", &ping, Duration::from_millis(50)).await.is_err();
+        let mut count = self.count.lock();
+        *count += 1;
+        let prefix = if is_cut_off && *count == 1 { "n0" } else { self.node.id() };
+        Ok(json!({"type": "generate_ok", "id": [prefix, *count]}))
+    }
+}
+
+#[test]
+fn the_node_that_the_check_isolates_gets_no_later_request_in_the_smallest_run() {
+    let scenario = "workload = 'unique-ids'\nnode-count = 3\ntime-limit = 7\nliveness = 1
+        steps = [{ at = 5, node = 'n0', op = 'generate' }]";
+    let options = Options::of_scenario(ScenarioFile::new("scenario", scenario)).unwrap();
+    let program = Program::of::<TakesOver>();
+    let isolates_n0 =
+        |seed: &u64| LivenessCheck::new(3, Duration::ZERO, *seed).majority() == [1, 2];
+    let seed = (1..).find(isolates_n0).unwrap();
+    let case = shrink(&program, &options, seed, |_, _| true).unwrap().case;
+    assert_eq!(case.size(), "2 operations, 3 nodes and 1 partition");
+    assert!(case.operations()[0].at < case.spans()[0][0].at, "{:?}", case.scenario);
 }
 
 #[test]

@@ -52,6 +52,8 @@ pub(super) struct Rounds<R> {
     failure: FailureKind,
     /// The symptoms of the original run, which a candidate must reproduce.
     original: Symptoms,
+    /// Whether candidates that send a request to an isolated node are skipped.
+    spares_isolated_nodes: bool,
     /// Whether the best case failed when it ran alone. `None` unless that was tried.
     pub fails_alone: Option<bool>,
     pub trials: Trials<R>,
@@ -67,10 +69,17 @@ pub(super) struct Rounds<R> {
 impl<R: CaseRun> Rounds<R> {
     /// Starts a search from `case`, which failed with `failure` in `run`.
     pub fn new(case: &Case, failure: FailureKind, run: R) -> Rounds<R> {
-        let original = run.symptoms(failure);
-        let trials = Trials::new(case, run);
-        let (fails_alone, edits) = (None, vec![]);
-        Rounds { failure, original, fails_alone, trials, edits, rounds: 0, idle: 0, runs: 1 }
+        Rounds {
+            failure,
+            original: run.symptoms(failure),
+            spares_isolated_nodes: case.is_partitioned_only_by_checks(),
+            fails_alone: None,
+            trials: Trials::new(case, run),
+            edits: vec![],
+            rounds: 0,
+            idle: 0,
+            runs: 1,
+        }
     }
 
     fn has_same_failure(&self, run: &R) -> bool {
@@ -171,6 +180,9 @@ impl<R: CaseRun> Rounds<R> {
         let simpler = [cut, source.all(&self.edits)].concat();
         let mut round: Vec<Candidate> = vec![];
         for new in steadier.into_iter().flatten().chain(simpler.into_iter().filter(is_better)) {
+            if self.spares_isolated_nodes && new.case.has_request_at_isolated_node() {
+                continue;
+            }
             if !self.trials.has_tried(&new.case) && round.iter().all(|old| old.case != new.case) {
                 round.push(new);
             }

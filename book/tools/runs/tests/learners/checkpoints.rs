@@ -10,9 +10,6 @@ use runner::cluster::tasks::Program;
 use workbench::Stage;
 use workbench::checkpoint::{Checkpoint, SEEDS};
 use workbench::options::Options;
-use workbench::shrink::{FailureKind, shrink};
-use workbench::simulation::judge_run;
-use world::checker::Finding;
 use world::plan::scenario::ScenarioFile;
 
 use super::design::twisted;
@@ -23,7 +20,7 @@ use super::{
     Is, Solution, commit, consensus, electives, races, raft, shards, solutions, store, sweep,
 };
 
-fn checkpoints(challenge: &str) -> Vec<Checkpoint> {
+pub fn checkpoints(challenge: &str) -> Vec<Checkpoint> {
     Checkpoint::of_challenge(Path::new(env!("CARGO_WORKSPACE_DIR")), challenge).unwrap()
 }
 
@@ -34,7 +31,7 @@ fn run(program: &Program, checkpoint: &Checkpoint, seeds: u64) -> Result<(), Str
 }
 
 /// A server that misses the first checkpoint.
-fn starting_server(challenge: &str) -> Program {
+pub fn starting_server(challenge: &str) -> Program {
     match challenge {
         "heartbeat" => gives_up_on_peers(challenge),
         "heartbeat-gossip" => named("heartbeat"),
@@ -53,7 +50,7 @@ fn starting_server(challenge: &str) -> Program {
 }
 
 /// For each checkpoint but the last, a server that has only the rules so far.
-fn partial_servers(challenge: &str) -> Option<Vec<Program>> {
+pub fn partial_servers(challenge: &str) -> Option<Vec<Program>> {
     let raft = twisted::<raft::Server, Twist>;
     Some(Vec::from(match challenge {
         "kafka-5b" | "kafka-5c" | "txn-6b" | "txn-6c" | "causal-broadcast" => return Some(vec![]),
@@ -101,7 +98,7 @@ fn partial_servers(challenge: &str) -> Option<Vec<Program>> {
 }
 
 /// The correct servers for a challenge, other than our stage.
-fn other_designs(challenge: &str) -> Vec<Solution> {
+pub fn other_designs(challenge: &str) -> Vec<Solution> {
     let also_solved_by = match challenge {
         "quorum" => "paxos",
         "raft-election" | "raft-replication" | "raft-log" => "raft-dedup",
@@ -135,44 +132,6 @@ fn a_server_with_the_rules_so_far_reaches_its_checkpoint_but_not_the_next() {
             let missed = runs.find(|(_, result)| result.is_err());
             if missed.as_ref().map_or(checkpoints.len(), |(index, _)| *index) != expected {
                 surprises.push(format!("{challenge}: server {expected} misses {missed:?}"));
-            }
-        }
-    }
-    assert!(surprises.is_empty(), "{surprises:#?}");
-}
-
-/// `make watch` shrinks a missed checkpoint, and readers test their fix with the result. It doesn't shrink a run in which
-/// requests have merely failed.
-#[test]
-fn a_shrunk_checkpoint_fails_with_its_server_and_passes_with_correct_ones() {
-    book_runs::workloads::define_all();
-    let mut surprises = vec![];
-    for (challenge, _) in STAGES {
-        let servers = partial_servers(challenge).into_iter().flatten();
-        let servers = [starting_server(challenge)].into_iter().chain(servers);
-        for (server, checkpoint) in servers.zip(checkpoints(challenge)) {
-            let scenario = ScenarioFile::open(&checkpoint.path).unwrap();
-            let options = Options::of_scenario(scenario).unwrap();
-            let fails = |seed: &u64| sweep(&server, &options, *seed..=*seed).is_err();
-            let seed = (1..=SEEDS).find(fails).unwrap();
-            let merely_failed = [Finding::NEVER_OK, Finding::FAILURES].map(FailureKind::Found);
-            let run = judge_run(server.clone(), &options, seed).ok();
-            let failure = run.and_then(|run| FailureKind::of(&run.results));
-            if failure.is_some_and(|failure| merely_failed.contains(&failure)) {
-                continue;
-            }
-            let shrunk = shrink(&server, &options, seed, |_, _| true).unwrap();
-            let smallest = shrunk.options(&options, seed).unwrap();
-
-            let seeds = shrunk.case.seed..=shrunk.case.seed;
-            if sweep(&server, &smallest, seeds.clone()).is_ok() {
-                surprises.push(format!("{challenge}, {}: its server passes", checkpoint.name));
-            }
-            let others = other_designs(challenge).into_iter().map(|one| (one.does, one.program));
-            for (does, program) in others.chain([("our stage", named(challenge))]) {
-                if let Err(why) = sweep(&program, &smallest, seeds.clone()) {
-                    surprises.push(format!("{challenge}, {}: {does}: {why}", checkpoint.name));
-                }
             }
         }
     }

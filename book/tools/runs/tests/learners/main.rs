@@ -28,6 +28,7 @@ mod rules;
 mod saboteurs;
 mod shards;
 mod shrinking;
+mod shrunk_checkpoints;
 mod store;
 mod transactions;
 
