@@ -153,7 +153,7 @@ impl Handler for Usurper {
 fn a_conflict_in_a_run_without_operations_shrinks() {
     let flags = "-w echo --node-count 3 --time-limit 2 --rate 0 --nemesis partition";
     let shrunk = shrink(&Program::of::<Usurper>(), &flags.parse().unwrap(), 1, |_, _| true);
-    assert_eq!(shrunk.unwrap().case.size(), "0 operations and 2 nodes");
+    assert_eq!(shrunk.unwrap().case.size(), "2 nodes");
 }
 
 #[test]

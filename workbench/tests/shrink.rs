@@ -180,7 +180,7 @@ impl Handler for PanicsWithPeers {
 fn a_panic_does_not_shrink_to_a_failure_without_a_panic() {
     let options = "-w echo --node-count 3 --time-limit 1 --no-services".parse().unwrap();
     let shrunk = shrink(&Program::of::<PanicsWithPeers>(), &options, 1, |_, _| true).unwrap();
-    assert_eq!(shrunk.case.size(), "0 operations and 2 nodes");
+    assert_eq!(shrunk.case.size(), "2 nodes");
 }
 
 /// Returns duplicate IDs. In a cluster of fewer than three nodes, it also has the problem with this number.
@@ -232,7 +232,7 @@ fn all_nodes_are_kept_if_a_node_exits_without_an_exception() {
     let exits = Program::new(|_inbox, _outbox, _seed| async {});
     let options = "-w echo --node-count 3 --time-limit 1".parse().unwrap();
     let shrunk = shrink(&exits, &options, 1, |_, _| true).unwrap();
-    assert_eq!(shrunk.case.size(), "0 operations and 3 nodes");
+    assert_eq!(shrunk.case.size(), "3 nodes");
 }
 
 #[test]

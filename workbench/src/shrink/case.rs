@@ -365,20 +365,9 @@ impl Case {
         (steps.remove(index).action == Action::Heal).then(|| self.with_steps(steps))
     }
 
-    /// Describes the size: `1 operation, 2 nodes and 1 partition`.
+    /// Describes the size: `1 operation, 2 nodes and 1 partition`. A liveness check adds its own requests, and may add a
+    /// partition. So this names the check, and never says `0 operations`.
     pub fn size(&self) -> String {
-        joined(self.size_parts(), "and")
-    }
-
-    /// Like [`Case::size`], for a reader who sees the run. A liveness check adds its own requests, and may add a
-    /// partition. So this names the check, and omits `0 operations`.
-    pub(crate) fn short_size(&self) -> String {
-        let parts = self.size_parts().skip(usize::from(self.operations().is_empty()));
-        let check = self.options.liveness_check(self.seed).map(|_| "a liveness check".to_owned());
-        joined(parts.chain(check), "and")
-    }
-
-    fn size_parts(&self) -> impl Iterator<Item = String> {
         let timed = FaultKind::ALL.iter().map(|&kind| {
             let steps = self.split_off(kind).0;
             (steps.iter().filter(|step| !step.is_recovery()).count(), kind.noun())
@@ -388,8 +377,9 @@ impl Case {
         let faults =
             timed.chain([(faulty, "message fault"), (all().count() - faulty, "slow message")]);
         let basics = [(self.operations().len(), "operation"), (self.options.nodes.count(), "node")];
-        let parts = basics.into_iter().chain(faults.filter(|(count, _)| *count > 0));
-        parts.map(|(count, noun)| counted(count, noun))
+        let counts = basics.into_iter().chain(faults).filter(|(count, _)| *count > 0);
+        let check = self.options.liveness_check(self.seed).map(|_| "a liveness check".to_owned());
+        joined(counts.map(|(count, noun)| counted(count, noun)).chain(check), "and")
     }
 }
 
@@ -460,23 +450,4 @@ fn has_effect(span: &Span) -> bool {
 
 pub(super) fn is_operation(step: &Step) -> bool {
     matches!(step.action, Action::Operation { .. })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_short_size_names_a_liveness_check() {
-        let short_size = |flags: &str| {
-            let options: Options = flags.parse().unwrap();
-            let case = Case { scenario: options.whole_plan(1).unwrap(), options, seed: 1 };
-            case.with_steps(vec![]).short_size()
-        };
-        assert_eq!(short_size("-w unique-ids --node-count 3"), "3 nodes");
-        assert_eq!(
-            short_size("-w unique-ids --node-count 3 --liveness 1"),
-            "3 nodes and a liveness check"
-        );
-    }
 }

@@ -139,12 +139,12 @@ fn a_liveness_failure_shrinks_to_no_fewer_than_three_nodes() {
     let seed = (1..).find(|seed| run::<NeedsAll>(CHURN, *seed).info.nodes.count() == 5).unwrap();
     let Shrunk { case, failure, .. } = shrunk::<NeedsAll>(seed);
     assert_eq!(failure, FailureKind::Found(Finding::NO_PROGRESS));
-    assert_eq!(case.size(), "0 operations and 3 nodes");
+    assert_eq!(case.size(), "3 nodes and a liveness check");
     let scenario = case.options.render_scenario(&case.scenario, case.seed);
     assert_eq!(findings(&run_scenario::<NeedsAll>(&scenario))[0], "no-progress");
 
     // This server fails with any number of nodes.
-    assert_eq!(shrunk::<ReadsNull>(seed).case.size(), "0 operations and 3 nodes");
+    assert_eq!(shrunk::<ReadsNull>(seed).case.size(), "3 nodes and a liveness check");
 }
 
 #[test]

@@ -149,7 +149,7 @@ fn an_acknowledgement_without_a_change_shrinks_to_one_reconfiguration() {
             .parse()
             .unwrap();
     let shrunk = shrink(&Program::of::<Reconfigured<false>>(), &options, 2, |_, _| true).unwrap();
-    assert_eq!(shrunk.case.size(), "0 operations, 3 nodes and 1 reconfiguration");
+    assert_eq!(shrunk.case.size(), "3 nodes, 1 reconfiguration and a liveness check");
 }
 
 #[test]

@@ -42,11 +42,7 @@ pub struct ShrinkResult {
 
 impl ShrinkResult {
     pub fn of(shrunk: &Shrunk, reliability: Option<String>) -> ShrinkResult {
-        ShrinkResult {
-            size: shrunk.case.short_size(),
-            is_cut_short: shrunk.is_cut_short,
-            reliability,
-        }
+        ShrinkResult { size: shrunk.case.size(), is_cut_short: shrunk.is_cut_short, reliability }
     }
 }
 
