@@ -131,15 +131,27 @@ fn on_one_line(text: &str) -> String {
 
 #[test]
 fn a_failing_run_and_its_smallest_run_show_what_was_rejected() {
-    let wrong_field = "`gossip`: invalid type: string \"";
+    let wrong_field = "`gossip`: invalid type: string ";
     for (program, verbs, reason) in [
-        (Program::of::<Server<WRONG_FIELD>>(), ["rejected", "rejects"], wrong_field),
-        (Program::of::<Server<WRONG_FIELD_IN_AN_RPC>>(), ["rejected", "rejects"], wrong_field),
-        (Program::of::<Server<UNKNOWN_TYPE>>(), ["rejected", "rejects"], "unknown type `gosip`"),
-        (Program::of::<Server<NO_TYPE>>(), ["rejected", "rejects"], "missing field `type`"),
+        (Program::of::<Server<WRONG_FIELD>>(), ["rejected", "rejects a message"], wrong_field),
+        (
+            Program::of::<Server<WRONG_FIELD_IN_AN_RPC>>(),
+            ["rejected", "error code:12"],
+            wrong_field,
+        ),
+        (
+            Program::of::<Server<UNKNOWN_TYPE>>(),
+            ["rejected", "rejects a message"],
+            "unknown type `gosip`",
+        ),
+        (
+            Program::of::<Server<NO_TYPE>>(),
+            ["rejected", "rejects a message"],
+            "missing field `type`",
+        ),
         (
             Program::of::<Server<NOT_AN_OBJECT>>(),
-            ["could not send", "cannot send"],
+            ["could not send", "cannot send a message"],
             "a JSON object",
         ),
     ] {
@@ -151,8 +163,8 @@ fn a_failing_run_and_its_smallest_run_show_what_was_rejected() {
         let small = shrunk.options(&options(), 1).unwrap();
         let run = judge_run(program, &small, shrunk.case.seed).unwrap();
         let story = on_one_line(&shrunk.in_words(0.0, Some(&run)));
-        let is_shown = story.contains(&format!(" {} a message ", verbs[1]));
-        assert!(is_shown || story.contains(" error code:"), "{story}");
+        let (_, event) = story.split_once(verbs[1]).expect(&story);
+        assert!(event.contains(reason), "{story}");
         let why = shrunk.summed_up(&run).unwrap().why.unwrap();
         assert!(why.lines.last().unwrap().contains(reason), "{why:?}");
     }

@@ -1,12 +1,13 @@
 //! What the record of one failing run says about the server's mistake, without the run's statistics.
 
-use runner::cluster::failure::panicked;
 use serde::{Deserialize, Serialize};
 use world::checker::{Finding, Verdict};
 use world::record::judgement::{Judgement, ObjectionKind};
 use world::text::{escape_control, wrap};
 use world::workload::{Explanation, Paragraph, Results};
 
+use crate::output::panics::not_yet_shown;
+use crate::output::repetition::ShownText;
 use crate::output::rows::Rows;
 use crate::output::run_info::RunOutcome;
 use crate::output::seed_outcome::SeedOutcome;
@@ -32,7 +33,7 @@ pub struct Diagnosis {
     pub story: String,
     /// Why the events break a guarantee, or the error that ended the run.
     pub why: String,
-    /// What else went wrong, such as missed targets, bad replies and panics.
+    /// What else went wrong, such as missed targets, bad replies, and panics that the story omits.
     pub clues: String,
     /// A heading, and some of the lines that the nodes have printed. Empty if the story has them.
     pub logs: String,
@@ -43,7 +44,6 @@ impl Diagnosis {
     pub fn of(run: &FinishedRun, explanation: &Explanation) -> Diagnosis {
         let info = &run.info;
         let results = run.results.as_ref();
-        let rejections = Rejections::of(run);
 
         let paragraph = explanation.paragraphs(&info.partitions).next();
         let why = match (&info.outcome, &paragraph) {
@@ -51,18 +51,20 @@ impl Diagnosis {
             (_, Some(paragraph)) => paragraph.wrapped().trim_start().to_owned(),
             (_, None) => results.map(failed_check).unwrap_or_default(),
         };
+        let story = useful_story(run).unwrap_or_default();
 
-        // A panic that has ended the run is part of the run's error.
-        let is_quoted = crash(info).is_some() || results.is_none() && panicked(&why).is_some();
-        let panics = if is_quoted { &[][..] } else { &info.panics };
+        let shown = ShownText::new(&format!("{story}{why}"));
+        let panics = not_yet_shown(&info.panics, &shown);
+        let rejections = Rejections::of(run).not_yet_shown(&shown);
         let mut clues: String = info.caveats.iter().map(|caveat| wrap("", "", caveat)).collect();
         clues.extend(results.map(mistake_entries));
-        clues.extend(unnoticed_mistakes(info, panics, &rejections));
+        clues.extend(unnoticed_mistakes(info, &panics, &rejections));
 
+        let problem = paragraph.map_or_else(|| first_problem(run), |first| statement(run, &first));
         Diagnosis {
             verdict: results.map(|results| results.verdict),
-            problem: paragraph.map_or_else(|| first_problem(run), |first| statement(run, &first)),
-            story: useful_story(run).unwrap_or_default(),
+            problem: escape_control(&problem).into_owned(),
+            story,
             why,
             clues,
             logs: String::new(),
@@ -123,4 +125,89 @@ fn failed_check(results: &Results) -> String {
         }
     }
     rows.to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use common::{Handler, Node};
+    use runner::cluster::tasks::Program;
+    use serde_json::{Value as Json, json};
+    use world::plan::scenario::ScenarioFile;
+    use world::record::judgement::Objection;
+
+    use super::*;
+    use crate::options::Options;
+    use crate::simulation::{JudgedRun, judge_run};
+
+    /// Always returns the same ID. Each node also panics in the background, and n0 sends a message without a type.
+    struct Clumsy;
+
+    #[derive(Deserialize)]
+    #[serde(tag = "type", rename_all = "snake_case")]
+    enum Request {
+        Generate,
+    }
+
+    impl Handler for Clumsy {
+        type Request = Request;
+        type Response = Json;
+
+        fn init(node: Node) -> Self {
+            let sender = node.clone();
+            node.spawn(async move {
+                if sender.id() == "n1" {
+                    tokio::time::sleep(Duration::from_millis(100)).await;
+                    panic!("the earlier panic\n  with a second line");
+                }
+                tokio::time::sleep(Duration::from_millis(200)).await;
+                sender.send("n1", &json!({"value": 1}));
+                panic!("the later panic");
+            });
+            Clumsy
+        }
+
+        async fn handle(&self, _request: Request) -> common::Result<Json> {
+            Ok(json!({"type": "generate_ok", "id": 1}))
+        }
+    }
+
+    fn failing_run() -> JudgedRun {
+        let scenario = "workload = 'unique-ids'\nnode-count = 2
+            steps = [{ at = 0, node = 'n0', op = 'generate' }, { at = 1, node = 'n1', op = 'generate' }]";
+        let options = Options::of_scenario(ScenarioFile::new("scenario", scenario)).unwrap();
+        judge_run(Program::of::<Clumsy>(), &options, 1).unwrap()
+    }
+
+    #[test]
+    fn each_panic_and_rejection_appears_once_with_its_text() {
+        let run = failing_run();
+        let Diagnosis { story, why, clues, .. } =
+            Diagnosis::of(&run.finished(), &run.explanation());
+        let summary = run.finished().extra_rows(&story);
+        let screen = [story, why, clues, summary].concat();
+        let screen = screen.split_whitespace().collect::<Vec<_>>().join(" ");
+        for text in ["the earlier panic", "with a second line", "the later panic", "missing field"]
+        {
+            assert_eq!(screen.matches(text).count(), 1, "{text}: {screen}");
+        }
+    }
+
+    #[test]
+    fn without_a_story_the_rows_quote_each_kind_of_panic() {
+        let run = failing_run();
+        let [_, rows, _] = unnoticed_mistakes(&run.info, &run.info.panics, &Rejections::default());
+        assert!(rows.contains("earlier") && rows.contains("later"), "{rows}");
+    }
+
+    #[test]
+    fn a_custom_checker_cannot_control_the_terminal() {
+        let mut run = failing_run();
+        let explanation = run.explanation();
+        let objection = Objection::new(ObjectionKind::Violation, "\x1b[2J was lost".to_owned());
+        let judgement = Judgement::new("custom", Some(objection));
+        run.recording.history = run.recording.history.with_judgement(Some(judgement));
+        assert_eq!(Diagnosis::of(&run.finished(), &explanation).problem, r"\u{1b}[2J was lost");
+    }
 }

@@ -17,7 +17,7 @@ use super::shared::node_program::{DrawByDefault, NodeProgram, check_for_processe
 use super::shared::shrinking::{BRIEF_SEARCH, Shrinking, scenario_command};
 use super::shared::stale_program;
 use super::shared::status_line::StatusLine;
-use super::single_run::conclude::{conclude_with, print_what_is_left};
+use super::single_run::conclude::{conclude_below, print_what_is_left};
 use super::single_run::scenario_file::write_scenario;
 use super::single_run::{no_verdict, print_race_note};
 use super::subprocess::updates::{self, ShrinkResult, Update};
@@ -25,6 +25,7 @@ use crate::options::Options;
 use crate::options::plan_source::PlanSource;
 use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::report::index::update_index;
+use crate::report::story::store_story;
 use crate::shrink::parallel::{CaseRun, Confirmed, has_only_too_few_successes};
 use crate::store::Store;
 use crate::store::size::print_hint;
@@ -164,7 +165,9 @@ fn store(
     // a stand-in with the same text. `run.store` only uses the text.
     let error = run.outcome.as_mut().err();
     let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
-    print(&conclude_with(&run.store(&store)?, PlanSource::of(&options), &store, console)?)?;
+    let run = run.store(&store)?;
+    let story = store_story(&run, &store)?.unwrap_or_default();
+    print(&conclude_below(&story, &run, PlanSource::of(&options), &store, console)?)?;
     let status = error.map_or(Verdict::Invalid.exit_status(), |error| {
         print_what_is_left(&store, &error, &options, console);
         no_verdict(&error, seed)

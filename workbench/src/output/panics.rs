@@ -15,12 +15,13 @@ use world::text::{counted, cut};
 
 use super::data_race::{DATA_RACE, RaceReport};
 use super::last_words::manner_of_failure;
+use super::repetition::ShownText;
 use crate::store::Store;
 
 /// A longer line is read as several, so that a log without line ends doesn't have to fit into memory.
 const MAX_LINE_BYTES: u64 = 1_000_000;
 
-const MAX_MESSAGE_CHARS: usize = 600;
+pub(crate) const MAX_MESSAGE_CHARS: usize = 600;
 
 /// Describes the first panic or exception in each node's log, and counts any later ones. For example: `n2: a background
 /// task panicked at src/lib.rs:31:18: no luck`.
@@ -153,6 +154,16 @@ fn describe_first(node: &str, found: &[String]) -> Option<String> {
         0 => format!("{node}: {first} (in node-logs/{node}.log)"),
         more => format!("{node}: {first} ({}, in node-logs/{node}.log)", counted(more, noun)),
     })
+}
+
+/// The descriptions in `panics` whose messages the user hasn't seen yet.
+pub(crate) fn not_yet_shown(panics: &[String], shown: &ShownText) -> Vec<String> {
+    let is_shown = |description: &str| {
+        let (_node, rest) = description.split_once(": ").unwrap_or_default();
+        let before_log = rest.rsplit_once(" (").filter(|(_, log)| log.contains("in node-logs/"));
+        shown.has(before_log.map_or(rest, |(message, _)| message))
+    };
+    panics.iter().filter(|description| !is_shown(description)).cloned().collect()
 }
 
 /// The panic or exception that ended a node, as quoted in the text of the run's error.

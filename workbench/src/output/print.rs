@@ -20,10 +20,11 @@ pub fn render_summary(
     report: Option<&str>,
     style: Style,
 ) -> String {
-    render_summary_with(info, results, "", explanation, store, report, style)
+    let panics = panic_entry(&info.panics);
+    render_summary_with(info, results, &panics, explanation, store, report, style)
 }
 
-/// Like [`render_summary`], but inserts `rows` after the list of panics.
+/// Like [`render_summary`], but with `rows` in place of the list of panics.
 pub(crate) fn render_summary_with(
     info: &RunInfo,
     results: &Results,
@@ -34,7 +35,6 @@ pub(crate) fn render_summary_with(
     style: Style,
 ) -> String {
     let summary = summary(results, &info.partitions) + &outage_entry(&info.outages);
-    let panics = panic_entry(&info.panics) + rows;
     let mut paths = Rows::default();
     paths.add_whole("Seed", info.seed);
     paths.add_whole("Store", store.display());
@@ -44,9 +44,7 @@ pub(crate) fn render_summary_with(
     let heading = if caveats.is_empty() { "" } else { "\nThis run may mislead\n" };
     let explanation = explanation.in_words(&info.partitions);
     let verdict = results.verdict.last_line();
-    format!(
-        "\n{summary}{panics}{paths}{explanation}{heading}{caveats}\n{style}{verdict}{style:#}\n"
-    )
+    format!("\n{summary}{rows}{paths}{explanation}{heading}{caveats}\n{style}{verdict}{style:#}\n")
 }
 
 /// Renders a sentence that says where the run and its report are stored. It is printed when a run has no verdict.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use world::checker::{Finding, Verdict};
 use world::network::partition::PartitionShape;
-use world::text::counted;
+use world::text::{counted, escape_control};
 use world::time::Time;
 
 use super::upgrade;
@@ -226,7 +226,7 @@ impl SeedOutcome {
     /// failed because of a violation other than lost values. The numbers would only distract from that violation.
     pub fn details(&self) -> Option<String> {
         if let Some(error) = &self.error {
-            return error.lines().next().map(str::to_owned);
+            return error.lines().next().map(|line| escape_control(line).into_owned());
         }
         let is_lost = self.failure.as_deref() == Some(Finding::LOST.name());
         match (self.lost, &self.missed[..]) {

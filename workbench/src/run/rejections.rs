@@ -23,6 +23,7 @@ use world::time::Time;
 use super::lost_topology::lost_topology;
 use super::{FinishedRun, KeptJournal};
 use crate::output::panics::log_lines;
+use crate::output::repetition::ShownText;
 use crate::output::rows::Rows;
 use crate::output::run_info::RunOutcome;
 use crate::store::Store;
@@ -87,13 +88,13 @@ impl Rejection {
         (CODES.contains(&code) && !reply.duplicate).then_some((code, rejection))
     }
 
-    /// A sentence such as `n0 rejects a message from n1`.
+    /// A sentence such as `n0 rejects a message from n1: …`.
     pub(crate) fn in_present_tense(&self, node: &str) -> String {
         let verb = match self.problem {
             Problem::Rejected => "rejects",
             Problem::Cannot(verb) => &format!("cannot {verb}"),
         };
-        format!("{node} {verb} {}", self.message)
+        format!("{node} {verb} {}: {}", self.message, self.reason)
     }
 
     fn in_past_tense(&self, node: &str) -> String {
@@ -129,7 +130,9 @@ pub(crate) struct Rejections {
 #[derive(Debug)]
 struct SimilarRejections {
     kind: String,
+    /// The sentence about the first of them, and the reason in that sentence.
     first: String,
+    reason: String,
     count: usize,
 }
 
@@ -218,11 +221,18 @@ impl Rejections {
             self.groups.push(SimilarRejections {
                 kind,
                 first: rejection.in_past_tense(node),
+                reason: rejection.reason.clone(),
                 count: 1,
             });
         } else {
             self.has_more = true;
         }
+    }
+
+    /// Omits the kinds of rejection whose reasons the user has already seen.
+    pub(crate) fn not_yet_shown(mut self, shown: &ShownText) -> Rejections {
+        self.groups.retain(|group| !shown.has(&group.reason));
+        self
     }
 
     /// One sentence for each kind of rejection, and one more if a node was silent after a restart.
@@ -236,8 +246,9 @@ impl Rejections {
                 0 => first.clone(),
                 more => format!("{first} (and {more} more like it)"),
             });
-        sentences
-            .chain(self.has_more.then(|| "and others, in node-logs/ or the journal".to_owned()))
+        sentences.chain(
+            self.has_more.then(|| "more rejections are in node-logs/ or the journal".to_owned()),
+        )
     }
 
     /// The rows for the run's summary; empty if nothing was found.

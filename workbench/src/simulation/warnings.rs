@@ -1,5 +1,7 @@
 //! The warnings that are printed with a verdict if the server makes the simulation unreliable.
 
+use std::collections::BTreeSet;
+
 use runner::cluster::failure;
 use runner::cluster::tasks::Program;
 use runner::system::{Use, is_intercepted};
@@ -74,7 +76,7 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
 }
 
 /// The rows of a summary about what went wrong inside the nodes without changing the verdict. `panics` are the panics in
-/// the nodes' logs. Only the first node with each kind of problem is quoted.
+/// the nodes' logs. Only the first node with each kind of problem is quoted. Each line of code that panics is one kind.
 pub(crate) fn unnoticed_mistakes(
     info: &RunInfo,
     panics: &[String],
@@ -87,7 +89,12 @@ pub(crate) fn unnoticed_mistakes(
         invalid.add("Invalid output", format!("{node}: {reason}"));
         invalid.add("", format!("  {line}"));
     }
-    [invalid.to_string(), panic_entry(&panics[..panics.len().min(1)]), rejections.rows()]
+    let mut locations = BTreeSet::new();
+    let mut panics = panics.to_vec();
+    panics.retain(|panic| {
+        locations.insert(failure::panicked(panic).map(|(_, location)| location.to_owned()))
+    });
+    [invalid.to_string(), panic_entry(&panics), rejections.rows()]
 }
 
 /// If the run has stalled or run away, a line with the `make debug` that stops there. `command` reproduces the run.

@@ -35,6 +35,17 @@ pub(crate) fn conclude_with(
     store: &Store,
     console: &Console,
 ) -> Result<String, Error> {
+    conclude_below("", run, source, store, console)
+}
+
+/// Like [`conclude_with`], for a summary that is printed below the run's `story`.
+pub(crate) fn conclude_below(
+    story: &str,
+    run: &FinishedRun,
+    source: PlanSource,
+    store: &Store,
+    console: &Console,
+) -> Result<String, Error> {
     run.write_record_with(source, store)?;
     if run.info.outcome != RunOutcome::Valid
         && let Some(logs) = RunLogs::of(run)
@@ -62,7 +73,7 @@ pub(crate) fn conclude_with(
     Ok(render_summary_with(
         &run.info,
         results,
-        &run.extra_rows(),
+        &run.extra_rows(story),
         &explanation,
         store.shown(),
         link.as_deref(),

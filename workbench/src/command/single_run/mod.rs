@@ -25,7 +25,7 @@ use world::record::recording::Recording;
 use world::text::wrap;
 use world::workload::check_scenario;
 
-use self::conclude::{conclude_with, print_what_is_left};
+use self::conclude::{conclude_below, conclude_with, print_what_is_left};
 use self::delay::account_for;
 use self::scenario_file::write_scenario;
 use crate::command::subprocess::updates::{self, Update};
@@ -38,6 +38,7 @@ use crate::output::stricter::race_note;
 use crate::output::tolerated;
 use crate::report::index::update_index;
 use crate::report::log_excerpt::{LOGS, RunLogs};
+use crate::report::story::store_story;
 use crate::run::rejections::Rejections;
 use crate::run::{FinishedRun, KeptJournal, untried_restarts};
 use crate::shrink::FailureKind;
@@ -283,7 +284,10 @@ impl EndedRun {
         }
 
         self.add_caveats(&mut run, caveats);
-        print(&conclude_with(&run, PlanSource::of(options), store, console)?)?;
+        // The command that has shrunk a run has also printed its story.
+        let story = if options.reproduced_by.is_some() { store_story(&run, store)? } else { None };
+        let story = story.unwrap_or_default();
+        print(&conclude_below(&story, &run, PlanSource::of(options), store, console)?)?;
         self.print_logs(&run);
         Ok(RunExit::of(&run))
     }

@@ -28,7 +28,7 @@ use super::line::{Importance, Line, Rank, Style, row};
 use super::logs::{self, LogEntry, PIPE_DELAY};
 use super::messages::{self, MAX_MESSAGES};
 use super::period::ShownPeriod;
-use super::{claims, exchanges, operations, overload, reconfigurations};
+use super::{claims, errors, exchanges, operations, overload, reconfigurations};
 use crate::options::plan_source::PlanSource;
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::report::causality::CausalPast;
@@ -278,12 +278,18 @@ impl<'a> Source<'a> {
         let (disks, omitted_disks) =
             activity::disk_lines(activity, info, disk_style, &exact, &position);
         let mut later = disks;
-        later.extend(activity::error_lines(activity, &info.nodes, &exact, &position));
+        let mut entries = logs::all_entries(history.activity().unwrap_or_default());
+        let unshown = entries
+            .extract_if(.., |entry| !self.shows(entry.time()) || entry.time() > end + PIPE_DELAY)
+            .count();
+        let (errors, entries): (Vec<_>, Vec<_>) = entries.into_iter().partition(errors::is_error);
+        later.extend(errors::lines(&errors, info, &exact, &position));
+        later.extend(errors::truncation_line(activity));
         later.extend(claims::lines(activity, history.conflict(), &info.nodes, &position));
         later.extend(crash_line(info));
         // Log lines must not crowd out messages, so they get only the remaining space, or a small minimum.
         let remaining = max_lines.saturating_sub(lines.len() + later.len());
-        let (logs, omitted_logs) = self.log_entries(end, &rules, remaining);
+        let (logs, omitted_logs) = self.choose_logs(entries, unshown, &rules, remaining);
         let max_lines = max_lines + logs.len();
         for entry in logs {
             let position = position(entry.activity);
@@ -302,16 +308,15 @@ impl<'a> Source<'a> {
         Draft { lines, remarks, max_lines }
     }
 
-    /// The nodes' log entries until `end`, and a remark about all the others.
-    fn log_entries(
+    /// The `entries` for which there is `room`, and a remark about the others. `unshown` more are outside the story.
+    fn choose_logs(
         &self,
-        end: Time,
+        entries: Vec<LogEntry<'a>>,
+        unshown: usize,
         rules: &FoldRules,
         room: usize,
     ) -> (Vec<LogEntry<'a>>, Option<String>) {
-        let mut entries = logs::log_entries(self.history.activity().unwrap_or_default());
-        let all = entries.len();
-        entries.retain(|entry| self.shows(entry.time()) && entry.time() <= end + PIPE_DELAY);
+        let all = entries.len() + unshown;
         let shown = logs::for_story(entries, rules, room, self.violation_period);
         let omitted = all - shown.iter().map(LogEntry::count).sum::<usize>();
         let remark = format!("and {} in node-logs/", counted(omitted, "other log line"));

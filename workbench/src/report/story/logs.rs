@@ -6,12 +6,13 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
+use runner::cluster::failure::panicked;
 use world::compact::{IndexMap, SortCompact};
 use world::names::NodeNames;
 use world::record::activity::{Activity, ActivityKind, append_continuation, is_continuation};
 use world::time::Time;
 
-use super::activity::describe_error;
+use super::errors::is_error;
 use super::fold::{FoldRules, Repeats};
 use super::line::{Line, Rank, is_later};
 use super::quote::Quoter;
@@ -32,12 +33,16 @@ pub(crate) struct LogEntry<'a> {
 
 /// The nodes' entries, except panics and rejected messages, which have rows of their own.
 pub(crate) fn log_entries(all: &[Activity]) -> Vec<LogEntry<'_>> {
+    all_entries(all).into_iter().filter(|entry| !is_error(entry)).collect()
+}
+
+pub(super) fn all_entries(all: &[Activity]) -> Vec<LogEntry<'_>> {
     let mut entries: Vec<LogEntry> = vec![];
     let mut latest_by_node = IndexMap::default();
     for activity in all {
         let ActivityKind::Logged(line) = &activity.kind else { continue };
         match latest_by_node.get(&activity.node).map(|&index: &usize| &mut entries[index]) {
-            Some(latest) if is_continuation(line) && !is_later(activity.time, latest.time()) => {
+            Some(latest) if latest.is_continued_by(line, activity.time) => {
                 append_continuation(&mut latest.text, line);
             }
             _ if line.is_empty() => {}
@@ -51,13 +56,20 @@ pub(crate) fn log_entries(all: &[Activity]) -> Vec<LogEntry<'_>> {
             }
         }
     }
-    entries.retain(|entry| describe_error(entry.activity, "").is_none());
     entries
 }
 
 impl LogEntry<'_> {
     pub fn time(&self) -> Time {
         self.activity.time
+    }
+
+    fn is_continued_by(&self, line: &str, time: Time) -> bool {
+        // The standard library prints a panic's message on the line after its location.
+        let awaits_message = self.text.strip_suffix(':').is_some_and(|start| {
+            panicked(start).is_some_and(|(_, location)| start.ends_with(location))
+        });
+        awaits_message || (is_continuation(line) && !is_later(time, self.time()))
     }
 
     /// How many entries this one stands for.

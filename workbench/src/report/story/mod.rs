@@ -19,6 +19,7 @@ mod attempts;
 mod calls;
 mod claims;
 mod draft;
+mod errors;
 mod exchanges;
 mod final_requests;
 mod fold;

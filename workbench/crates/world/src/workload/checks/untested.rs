@@ -20,7 +20,7 @@ use crate::record::judgement::ObjectionKind;
 use crate::record::liveness::liveness_start;
 use crate::record::serving::{MustServe, ServingRecord, first_probe, has_judged_probes};
 use crate::record::steady_state::{DiskSizes, DiskWrites, Measurement};
-use crate::text::{joined, listed};
+use crate::text::{escape_control, joined, listed};
 use crate::time::Time;
 use crate::workload::Input;
 
@@ -48,7 +48,7 @@ impl Untested {
         if objection.kind != ObjectionKind::Untested {
             return None;
         }
-        let what = objection.message.clone();
+        let what = escape_control(&objection.message).into_owned();
         Some(Untested { finding: Finding::VACUOUS, what, is_required: false })
     }
 }

@@ -1,0 +1,51 @@
+//! The lines of a story about panics and rejected messages, which nodes report in their logs.
+
+use common::excerpt;
+use runner::cluster::failure::panicked;
+use world::record::activity::{Activity, ActivityKind};
+use world::text::cut;
+use world::time::Time;
+
+use super::fold::FoldRules;
+use super::line::{Line, Rank};
+use super::logs::LogEntry;
+use crate::output::panics::MAX_MESSAGE_CHARS;
+use crate::output::repetition::ShownText;
+use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::run::rejections::Rejection;
+
+pub fn is_error(entry: &LogEntry) -> bool {
+    panicked(&entry.text).is_some() || Rejection::logged(&excerpt(&entry.text)).is_some()
+}
+
+/// A line for each of the `errors`. Repeats are counted.
+pub fn lines(
+    errors: &[LogEntry],
+    info: &RunInfo,
+    rules: &FoldRules,
+    position: impl Fn(&Activity) -> (Time, Rank),
+) -> Vec<Line> {
+    let fatal_error = if let RunOutcome::NoVerdict(error) = &info.outcome { error } else { "" };
+    let fatal_error = ShownText::new(fatal_error);
+    let line = |LogEntry { activity, text, .. }: &LogEntry| {
+        let node = &info.nodes[activity.node];
+        let text = match panicked(text) {
+            // The run's error follows its story.
+            Some((task, location)) if fatal_error.has(text) => {
+                excerpt(format!("{node}: {task} panicked at {location}"))
+            }
+            Some(_) => format!("{node}: {}", cut(text, MAX_MESSAGE_CHARS)),
+            None => Rejection::logged(&excerpt(text))?.in_present_tense(node),
+        };
+        let (time, rank) = position(activity);
+        Some(Line::notable(time, rank, text))
+    };
+    Line::counted(errors.iter().filter_map(line).collect(), rules)
+}
+
+/// The line that says from when on errors may be missing, if the `activity` is incomplete.
+pub fn truncation_line(activity: &[Activity]) -> Option<Line> {
+    let last = activity.last().filter(|last| last.kind == ActivityKind::Truncated)?;
+    let text = "later disk and log events are not recorded: too many".to_owned();
+    Some(Line::notable(last.time, Rank::Message(u64::MAX), text))
+}
