@@ -8,6 +8,7 @@ use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
 use tokio::time::{Instant, sleep};
 use workbench::options::Options;
+use workbench::shrink::story;
 use workbench::simulation::{JudgedRun, judge_run};
 use workbench::sweep::judge_seed;
 use world::checker::Verdict;
@@ -100,6 +101,24 @@ fn a_failed_poll_is_shown_with_the_message_that_failed() {
     assert_contains(&text, r#"poll {"a":1} was sent at 5.000 s"#);
     let text = explanation::<Log<REJECTS_COMMITS>>(TWO_CONSUMERS);
     assert_contains(&text, r#"commit_offsets {"a":0} was sent at 3.000 s"#);
+}
+
+#[test]
+fn a_story_shows_each_request_of_a_consumer_with_its_own_reply() {
+    let requests = |run: JudgedRun| {
+        let story = story(&run.whole_window(), &run.recording.history);
+        let events = story.lines().filter_map(|line| Some(line.split_once(" s  ")?.1.to_owned()));
+        events.take(4).collect::<Vec<_>>()
+    };
+    let mut expected = [
+        r#"list_committed_offsets a at n0: {"a":0}"#,
+        "send 7 to key a at n0: offset 0",
+        r#"poll {"a":0} at n0: {"a":[[0,7]]}"#,
+        r#"commit_offsets {"a":0} at n0: ok"#,
+    ];
+    assert_eq!(requests(run::<Log<CORRECT>>(TWO_CONSUMERS)), expected);
+    expected[3] = r#"commit_offsets {"a":0} at n0: error 14: no, so not applied"#;
+    assert_eq!(requests(run::<Log<REJECTS_COMMITS>>(TWO_CONSUMERS)), expected);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The story of a small run: one line for each fault, operation, message and node activity.
+//! The story of a small run: one line for each fault, request, message and node activity.
 //!
 //! In virtual time, many events share an instant, so lines are sorted by time and then by [`Rank`]:
 //!
@@ -32,6 +32,7 @@ mod overload;
 mod period;
 mod quote;
 mod reconfigurations;
+mod requests;
 mod stored;
 
 pub(crate) use activity::disk_notes;
