@@ -350,7 +350,10 @@ fn a_failed_request_mentions_the_outage_of_a_peer_only_if_its_node_sent_somethin
         printed_with(&run, UniqueIds, &read)
     };
     let failure = "it failed at 7.000 s: no answer in time";
-    assert_contains(&with_read_at(3), &format!("n1 sent read (1 time) {failure} n0 was killed"));
+    assert_contains(
+        &with_read_at(3),
+        &format!("n1 sent read (1 message to lin-kv) {failure} n0 was killed"),
+    );
     for outside in [1, 7] {
         assert!(with_read_at(outside).ends_with(&format!("sent at 2.000 s {failure}")));
     }
@@ -383,7 +386,7 @@ fn messages_after_the_answer_do_not_count_for_a_failed_request() {
         ];
         assert_contains(
             &printed_with(&run, UniqueIds, &journal.join("\n")),
-            "n1 sent ask (1 time)",
+            "n1 sent ask (1 message to n0)",
         );
     }
 }

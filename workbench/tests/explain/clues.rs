@@ -14,6 +14,8 @@ use workbench::sweep::judge_seed;
 use world::checker::Verdict;
 use world::plan::scenario::ScenarioFile;
 
+use crate::churn::servers::NeedsAll;
+
 fn options(scenario: &str) -> Options {
     Options::of_scenario(ScenarioFile::new("scenario", scenario)).unwrap()
 }
@@ -119,6 +121,14 @@ fn a_story_shows_each_request_of_a_consumer_with_its_own_reply() {
     assert_eq!(requests(run::<Log<CORRECT>>(TWO_CONSUMERS)), expected);
     expected[3] = r#"commit_offsets {"a":0} at n0: error 14: no, so not applied"#;
     assert_eq!(requests(run::<Log<REJECTS_COMMITS>>(TWO_CONSUMERS)), expected);
+}
+
+#[test]
+fn the_messages_behind_a_failed_request_are_listed_with_their_receivers() {
+    let scenario = "workload = 'unique-ids'\nnode-count = 3\nmax-failures = 0
+        messages = [{ from = 'n1', to = 'n0', nth = 1, lost = true }]
+        steps = [{ at = 1, node = 'n0', op = 'generate' }]";
+    assert_contains(&explanation::<NeedsAll>(scenario), "n0 sent ping (2 messages to n1, n2)");
 }
 
 #[test]

@@ -37,7 +37,7 @@ fn invalid_lines_are_dropped_and_reported() {
     run_and_assert_reported(Launcher::of("prints").arguments(["hello"]), reason, "hello");
     // If the network rejects a message, only its body is quoted. The reason names the destination.
     let line = r#"{"src":"n0","dest":"c99","body":{}}"#;
-    let reason = "it names \"c99\", which is neither a node nor";
+    let reason = "its destination, \"c99\", is neither a node";
     run_and_assert_reported(Launcher::of("prints").arguments([line]), reason, "{}");
 }
 

@@ -85,7 +85,8 @@ fn assert_is_storm(error: &Error, bound: &str) {
 #[test]
 fn a_storm_without_latency_is_stopped_although_time_does_not_advance() {
     let error = error::<Parrot>("-w broadcast --node-count 5 --time-limit 20 --rate 10");
-    assert_is_storm(&error, "more than 100500 at one moment");
+    assert_is_storm(&error, "more than 100500 were sent without virtual time advancing");
+    assert!(!error.to_string().contains(" messages of "), "a second count: {error}");
 }
 
 /// Forty clients read the logs from the start, and the nodes fetch each message from lin-kv separately.

@@ -32,8 +32,7 @@ pub enum Error {
     },
     /// The nodes sent far more messages than the workload can explain.
     Storm {
-        /// How many were sent, as in "more than 100500 at one moment, and no end in sight". Paragraphs about
-        /// the cause may follow.
+        /// How many were sent, as in "more than 332000 in all". Paragraphs about the cause may follow.
         what: String,
         /// A sample of the messages, one per line.
         messages: Vec<String>,

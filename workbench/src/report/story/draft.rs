@@ -338,8 +338,7 @@ impl<'a> Source<'a> {
             let leading = leading_messages(&distinct, symptoms, MAX_MESSAGES);
             messages::lines(all, window, self.history, &leading)
         } else {
-            let mut causes = all.clone();
-            causes.retain(|message| match &self.past {
+            let causes = exchanges::with_replies(all, |message| match &self.past {
                 Some(past) => past.involves(message),
                 None => message.sent <= end,
             });

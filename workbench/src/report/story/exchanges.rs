@@ -16,7 +16,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use world::compact::{IndexMap, SortCompact};
+use world::compact::{CollectCompact, IndexMap, SortCompact};
 use world::endpoint::Endpoint;
 use world::record::journal::Fate;
 use world::record::queues::describe_wait;
@@ -78,6 +78,18 @@ pub fn lines(
     let mut first_seen = IndexMap::default();
     let events = exchanges.chunk_by(is_copy);
     (events.map(|copies| line(copies, window, &quoter, &mut first_seen)).collect(), omitted)
+}
+
+/// The `messages` that are relevant, and the replies to them. Otherwise, a request would seem to have got no reply.
+pub fn with_replies<'a>(
+    messages: &[&'a Message],
+    is_relevant: impl Fn(&Message) -> bool,
+) -> Vec<&'a Message> {
+    let exchanges = pair(messages).into_iter().filter(|exchange| is_relevant(exchange.request));
+    let replies: BTreeSet<u64> =
+        exchanges.filter_map(|exchange| Some(exchange.reply?.id)).collect_compact();
+    let is_reply = |message: &Message| !message.duplicate && replies.contains(&message.id);
+    messages.iter().copied().filter(|message| is_relevant(message) || is_reply(message)).collect()
 }
 
 /// Pairs each delivered request with its reply. Any other message is an exchange by itself.
@@ -267,4 +279,32 @@ fn loss(message: &Message) -> Option<&'static str> {
 
 fn full_content(message: &Message) -> String {
     content(message, unquoted)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::value::RawValue;
+
+    use super::*;
+
+    #[test]
+    fn a_relevant_request_keeps_its_reply() {
+        let message = |id, [src, dest]: [usize; 2], body: &str| Message {
+            id,
+            src: Endpoint::Node(src),
+            dest: Endpoint::Node(dest),
+            sent: Time::ZERO,
+            fate: Fate::Delivered { at: Time::ZERO },
+            duplicate: false,
+            body: RawValue::from_string(body.to_owned()).unwrap(),
+        };
+        let messages = [
+            message(0, [0, 1], r#"{"msg_id":1}"#),
+            message(1, [0, 2], r#"{"msg_id":2}"#),
+            message(2, [1, 0], r#"{"in_reply_to":1}"#),
+            message(3, [2, 0], r#"{"in_reply_to":2}"#),
+        ];
+        let kept = with_replies(&messages.each_ref(), |message| message.id == 1);
+        assert_eq!(kept.iter().map(|message| message.id).collect::<Vec<_>>(), [1, 3]);
+    }
 }

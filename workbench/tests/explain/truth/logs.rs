@@ -163,16 +163,14 @@ impl Log<'_> {
             let nodes = names(nodes);
             return Some(nodes.iter().all(gave) && nodes.is_sorted_by(|one, next| one < next));
         }
-        match line {
-            "no successful poll returned it" => Some(!is_read),
-            "other nodes returned it, but no successful poll of this node did" => Some(
-                is_read
-                    && readers.all(|shown| {
-                        self.explained.facts["missing-from"] != *shown.call.request.dest
-                    }),
-            ),
-            _ => None,
+        if let Some([named, node]) = scan("{} returned it, but no successful poll of {} did", line)
+        {
+            let readers: Vec<&str> = readers.map(|shown| &*shown.call.request.dest).collect();
+            let named = names(named);
+            let have_read = named.iter().all(|name| readers.contains(&name.as_str()));
+            return Some(!named.is_empty() && have_read && !readers.contains(&node));
         }
+        (line == "no successful poll returned it").then_some(!is_read)
     }
 
     /// Checks a sentence about commits, or about writes to a service.

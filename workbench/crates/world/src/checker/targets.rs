@@ -12,6 +12,7 @@ use crate::record::classification::{ProbeTraffic, Purpose, operations_for};
 use crate::record::history::{History, Kind};
 use crate::record::hottest_key::HottestKey;
 use crate::record::steady_state::Measurement;
+use crate::text::counted;
 
 /// The limits that a run must stay within. All are off by default.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
@@ -83,6 +84,9 @@ impl Target {
     pub fn in_words(&self) -> String {
         let Target { name, unit, limit, measured } = self;
         match measured {
+            Some(failed) if *name == FAILURES => {
+                format!("{}, at most {limit} allowed", counted(*failed as u64, "failed request"))
+            }
             Some(measured) => {
                 let shown = rounded(*measured, *limit);
                 format!("{name} {shown}{unit}, at most {limit}{unit}")
@@ -196,6 +200,7 @@ mod tests {
         assert_eq!(messages, "server-msgs-per-op 35.25, at most 30");
         let just_missed = describe(MESSAGES, "", Some(30.004));
         assert_eq!(just_missed, "server-msgs-per-op 30.004, at most 30");
+        assert_eq!(describe(FAILURES, "", Some(34.0)), "34 failed requests, at most 30 allowed");
         assert_eq!(describe("max-latency", " ms", Some(7.0)), "max-latency 7 ms, at most 30 ms");
         assert_eq!(describe("max-latency", " ms", None), "max-latency not measured, at most 30 ms");
     }

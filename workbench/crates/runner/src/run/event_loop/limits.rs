@@ -89,9 +89,10 @@ impl EventLoop<'_> {
     pub(super) fn fail_for_storm(&mut self, mut storm: Error) {
         if let Error::Storm { what, .. } = &mut storm {
             self.traffic.late_replies = self.watchdog.vitals.late_replies.get();
-            let traffic = self.traffic.describe(&self.settings.nodes);
+            // The storm has its own count. That includes queued messages, which `traffic` hasn't seen yet.
+            let sizes = self.traffic.describe_sizes(&self.settings.nodes);
             let figures = format!(
-                "This happened {}. There were {traffic}. Maelstrom has no such limit. {}",
+                "This happened {}. The messages had {sizes}. Maelstrom has no such limit. {}",
                 self.when(),
                 self.traffic.cause().unwrap_or_default()
             );

@@ -31,9 +31,12 @@ impl EventLoop<'_> {
                         self.send(src, dest, message.body);
                     }
                     (src, _) => {
-                        let name = excerpt(if src.is_none() { message.src } else { message.dest });
+                        let (role, name) = match src {
+                            None => ("source", excerpt(message.src)),
+                            Some(_) => ("destination", excerpt(message.dest)),
+                        };
                         let reason = format!(
-                            "it names \"{name}\", which is neither a node nor a client nor a service"
+                            "its {role}, \"{name}\", is neither a node nor a client nor a service"
                         );
                         self.record_invalid_line(node, reason, excerpt(message.body.get()));
                     }

@@ -124,7 +124,7 @@ impl MessageLimits {
         }
         let max_at_once = self.max_at_once();
         let what = if self.at_once.max(self.including_queued) > max_at_once {
-            format!("more than {max_at_once} at one moment, and no end in sight")
+            format!("more than {max_at_once} were sent without virtual time advancing")
         } else if self.in_total > self.max_in_total {
             format!("more than {} in all", self.max_in_total)
         } else {

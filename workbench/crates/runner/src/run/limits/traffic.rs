@@ -46,12 +46,13 @@ impl Traffic {
 
     /// The figures, as in `500 messages of 40 bytes on average, and n2 sent the most`.
     pub fn describe(&self, nodes: &NodeNames) -> String {
-        let messages = counted(self.messages, "message");
+        format!("{} of {}", counted(self.messages, "message"), self.describe_sizes(nodes))
+    }
+
+    /// The figures without the number of messages, as in `40 bytes on average, and n2 sent the most`.
+    pub(crate) fn describe_sizes(&self, nodes: &NodeNames) -> String {
         let average = size(self.average_bytes());
-        format!(
-            "{messages} of {average} on average, and {} sent the most",
-            &nodes[self.top_sender()]
-        )
+        format!("{average} on average, and {} sent the most", &nodes[self.top_sender()])
     }
 
     /// Replies are at most half of all messages. A server that waits only for a majority drops up to half of its

@@ -1,12 +1,12 @@
 //! Explains failed requests, by showing the first failure and what the node did at the time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead};
 
 use serde::Serialize;
 
 use super::consumer_request::{RequestSearch, is_the_failure};
-use super::frequencies::{Exchanges, most_frequent};
+use super::frequencies::{Exchanges, describe_most_frequent};
 use crate::checker::unreachable::FailedOperation;
 use crate::endpoint::Endpoint;
 use crate::error_code::ErrorCode;
@@ -18,7 +18,7 @@ use crate::record::message::{MessageRef, read_with_queue_times};
 use crate::record::outages::{Outage, outages};
 use crate::record::partitions::PartitionRecord;
 use crate::record::queues::describe_wait;
-use crate::text::{ID, cut};
+use crate::text::{ID, counted, cut, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, abridged, not_shown};
 
@@ -50,6 +50,9 @@ pub struct FailedRequest {
     waited: Option<String>,
     /// The messages that the node sent to other servers while the client waited, by type.
     sent: BTreeMap<String, u64>,
+    /// The receivers of the messages in `sent`, by type.
+    #[serde(skip)]
+    receivers: BTreeMap<String, BTreeSet<String>>,
     /// The messages in `sent` that didn't arrive, by type.
     undelivered: BTreeMap<String, u64>,
     /// The outages that may have kept the node from answering.
@@ -79,7 +82,7 @@ pub(super) fn explain(
     read_with_queue_times(nodes, journal, &mut |message, queued| {
         traffic.add_client_request(&message, queued, first, nodes);
         traffic.add_answer(&message, first);
-        traffic.add_server_message(&message, first);
+        traffic.add_server_message(&message, first, nodes);
         search.add(&message, first);
     })?;
 
@@ -100,6 +103,7 @@ pub(super) fn explain(
         is_during_start_up: traffic.undelivered.is_empty() && is_during_start_up(first, history),
         repeated: traffic.exchanges.most_repeated(),
         sent: traffic.sent,
+        receivers: traffic.receivers,
         undelivered: traffic.undelivered,
         others: others.len(),
         is_final: first.invoked.is_final,
@@ -142,6 +146,7 @@ fn is_during_start_up(failed: &FailedOperation, history: &History) -> bool {
 #[derive(Default)]
 struct NodeTraffic {
     sent: BTreeMap<String, u64>,
+    receivers: BTreeMap<String, BTreeSet<String>>,
     undelivered: BTreeMap<String, u64>,
     exchanges: Exchanges,
     /// The requests that clients sent to the node at the same moment as the failed one, by ID. For each, how it waited
@@ -190,7 +195,12 @@ impl NodeTraffic {
             && self.answer_id.is_none_or(|answer| message.id < answer)
     }
 
-    fn add_server_message(&mut self, message: &MessageRef, failed: &FailedOperation) {
+    fn add_server_message(
+        &mut self,
+        message: &MessageRef,
+        failed: &FailedOperation,
+        nodes: &NodeNames,
+    ) {
         if !message.is_between_servers() || message.duplicate {
             return;
         }
@@ -200,6 +210,8 @@ impl NodeTraffic {
         }
         if message.src == node && self.is_during_wait(message, failed) {
             *self.sent.entry(message.type_name()).or_default() += 1;
+            let receiver = nodes.of_endpoint(message.dest).to_string();
+            self.receivers.entry(message.type_name()).or_default().insert(receiver);
             self.exchanges.add_request(message);
             if message.delivered().is_none() {
                 *self.undelivered.entry(message.type_name()).or_default() += 1;
@@ -270,12 +282,18 @@ impl Reason for FailedRequest {
         }
         paragraph.lines.extend(self.waited.as_ref().map(|wait| format!("it waited {wait}")));
         if !self.sent.is_empty() {
-            let sent = most_frequent(&self.sent, ID);
+            let sent = describe_most_frequent(&self.sent, |kind, count| {
+                let receivers = listed(self.receivers[kind].iter());
+                format!("{} ({} to {receivers})", cut(kind, ID), counted(count, "message"))
+            });
             paragraph.line(format!("while the client waited, {node} sent {sent}"));
         }
         paragraph.lines.extend(self.repeated.as_ref().map(|repeated| format!("{node} {repeated}")));
         if !self.undelivered.is_empty() {
-            paragraph.line(format!("not delivered: {}", most_frequent(&self.undelivered, ID)));
+            let undelivered = describe_most_frequent(&self.undelivered, |kind, count| {
+                format!("{} ({})", cut(kind, ID), counted(count, "message"))
+            });
+            paragraph.line(format!("not delivered: {undelivered}"));
         }
         paragraph.line(format!("it failed at {failed}: {failure}"));
         let outages = outages.iter().map(Outage::in_words);

@@ -27,11 +27,19 @@ pub(super) fn outcome_in_words(completed: Option<&Event>, success: &str) -> Stri
 
 /// Lists the most frequent names, each cut to `max_chars`: `vote (12 times), append (1 time)`.
 pub(super) fn most_frequent(counts: &BTreeMap<String, u64>, max_chars: usize) -> String {
+    describe_most_frequent(counts, |name, count| {
+        format!("{} ({})", cut(name, max_chars), counted(count, "time"))
+    })
+}
+
+/// Lists the most frequent names. `describe` formats a name and its count.
+pub(super) fn describe_most_frequent(
+    counts: &BTreeMap<String, u64>,
+    describe: impl Fn(&str, u64) -> String,
+) -> String {
     let mut counts: Vec<(&String, &u64)> = counts.iter().collect();
     counts.sort_compact_by_key(|(_, count)| Reverse(**count));
-    let shown = counts.iter().take(MAX_SHOWN);
-    let shown = shown
-        .map(|(name, count)| format!("{} ({})", cut(name, max_chars), counted(**count, "time")));
+    let shown = counts.iter().take(MAX_SHOWN).map(|(name, count)| describe(name, **count));
     let more = (counts.len() > MAX_SHOWN).then(|| "…".to_owned());
     shown.chain(more).collect::<Vec<_>>().join(", ")
 }

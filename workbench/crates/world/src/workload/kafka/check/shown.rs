@@ -49,6 +49,12 @@ impl<'a> ShownLogs<'a> {
         messages.take_while(move |(other, _)| *other == offset).map(|(_, message)| *message)
     }
 
+    /// Whether `node` returned `message`, at any offset.
+    pub(crate) fn has_returned(&self, key: usize, node: usize, message: &LogMessage) -> bool {
+        let mut returned = self.messages.get(&(key, node)).into_iter().flatten();
+        returned.any(|(_, other)| *other == message)
+    }
+
     /// Every returned message as `(key, node, message)`, regardless of its offset.
     pub fn anywhere(&self) -> BTreeSet<(usize, usize, &'a LogMessage)> {
         let shown = self.messages.iter().flat_map(|((key, node), messages)| {

@@ -22,6 +22,7 @@ use super::message::LogMessage;
 use crate::compact::{CollectCompact, IndexMap, SortCompact};
 use crate::names::NodeNames;
 use crate::record::history::History;
+use crate::text::listed;
 use crate::time::Time;
 use crate::workload::causes::duplicated_cas::{self, DuplicatedCas};
 use crate::workload::causes::service_requests::ServiceRequest;
@@ -153,7 +154,17 @@ impl<'a> LogExplainer<'a> {
         };
         let omitted = not_shown(skipped.saturating_sub(MAX_SKIPPED), "more skipped message");
         let cause = cause::find(anomaly, key, log, self.history, self.duplicated);
-        Box::new(Annotated::new(self.broken_log(anomaly), omitted.into_iter().chain(cause)))
+        let notes = self.readers(anomaly).into_iter().chain(omitted).chain(cause);
+        Box::new(Annotated::new(self.broken_log(anomaly), notes))
+    }
+
+    /// If a node never returned a message, names the nodes that did.
+    fn readers(&self, anomaly: &LogAnomaly<'a>) -> Option<String> {
+        let LogFault::Incomplete { message, node, .. } = anomaly.fault else { return None };
+        let has_returned = |reader: &usize| self.shown.has_returned(anomaly.key, *reader, message);
+        let readers = (0..self.nodes.count()).filter(has_returned);
+        let readers = listed(readers.map(|reader| &self.nodes[reader]));
+        Some(format!("{readers} returned it, but no successful poll of {} did", &self.nodes[node]))
     }
 
     /// Collects the replies that show an anomaly, and the part of the log around it.

@@ -116,12 +116,6 @@ impl BrokenLog {
             }
             ("inconsistent-offsets", answers) => shared_offset(answers),
             ("lost-write", [sent, read]) => lost_write(sent, read),
-            ("incomplete", [sent]) => {
-                vec![
-                    sent.in_words(),
-                    "other nodes returned it, but no successful poll of this node did".to_owned(),
-                ]
-            }
             ("unseen", [sent]) => {
                 vec![sent.in_words(), "no successful poll returned it".to_owned()]
             }

@@ -61,7 +61,10 @@ impl Explainer<'_> {
         let (heading, models) = match prohibition(anomaly, self.models, self.notation.is_imported())
         {
             Some(models) => (format!("{title}: {models}"), models),
-            None => (format!("{title} ({UNCHECKED})"), UNCHECKED.to_owned()),
+            None => {
+                let step = self.deciding_step(evidence).unwrap_or_default();
+                (format!("{title}{step} ({UNCHECKED})"), UNCHECKED.to_owned())
+            }
         };
 
         let transactions =
@@ -78,6 +81,19 @@ impl Explainer<'_> {
             final_reads: self.final_reads(evidence),
             keys: named.iter().flat_map(|index| self.keys_of(*index)).collect(),
         })
+    }
+
+    /// Continues a title with the step that went wrong, if there is a single one: ` at n1, which read key 5 = null`.
+    fn deciding_step(&self, evidence: &Evidence) -> Option<String> {
+        let (Evidence::Missing { read: step, .. }
+        | Evidence::Unexpected { read: step, .. }
+        | Evidence::Unwritten(step)
+        | Evidence::LostWrite { lost: step, .. }) = evidence
+        else {
+            return None;
+        };
+        let node = &self.nodes[self.transactions.all[step.transaction].node];
+        Some(format!(" at {node}, which {}", self.did(*step)))
     }
 
     fn keys_of(&self, transaction: usize) -> impl Iterator<Item = String> {
