@@ -1,4 +1,4 @@
-//! The story of a small run: one line for each fault, operation, message and node activity.
+//! The story of a small run: one line for each fault, request, message and node activity.
 //!
 //! In virtual time, many events share an instant, so lines are sorted by time and then by [`Rank`]:
 //!
@@ -19,6 +19,7 @@ mod attempts;
 mod calls;
 mod claims;
 mod draft;
+mod errors;
 mod exchanges;
 mod final_requests;
 mod fold;
@@ -31,6 +32,7 @@ mod overload;
 mod period;
 mod quote;
 mod reconfigurations;
+mod requests;
 mod stored;
 
 pub(crate) use activity::disk_notes;
