@@ -7,7 +7,7 @@ use crate::server::keeper::Keeper;
 #[test]
 fn a_load_returns_what_was_last_saved_or_written() {
     let transcript = Transcript::new::<Keeper>(1)
-        .request("c1", r#"{"type":"init","node_id":"n1","node_ids":["n1"]}"#)
+        .send(r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#)
         .request("c1", r#"{"type":"load"}"#)
         .request("c1", r#"{"type":"save","value":1}"#)
         .request("c1", r#"{"type":"write","value":2}"#)
