@@ -12,8 +12,8 @@ use workbench::simulation::judge_run;
 use workbench::sweep::judge_seed;
 use world::checker::{Finding, Verdict};
 
-use crate::churn::run_scenario;
-use crate::outages::stories::story_of;
+use crate::support::run_scenario;
+use crate::support::story_of;
 
 /// Makes no claim.
 const SILENT: u8 = 0;

@@ -13,6 +13,8 @@ use world::plan::scenario::ScenarioFile;
 use world::record::journal::Fate;
 use world::time::Time;
 
+use crate::support::scenario_options;
+
 fn options(challenge: &str, more: &str) -> Options {
     format!("{} {more}", Stage::named(challenge).flags).parse().unwrap()
 }
@@ -98,7 +100,7 @@ fn a_randomised_run_is_reproduced_by_its_scenario() {
         let drawn = given.for_seed(seed);
         let file = drawn.render_scenario(&drawn.whole_plan(seed).unwrap(), seed);
         assert!(file.starts_with(&format!("# {}\n", run.info.introduction)), "{file}");
-        let written = Options::of_scenario(ScenarioFile::new("file", file)).unwrap();
+        let written = scenario_options(file);
         assert!(
             judge_run(program.clone(), &written, seed).unwrap().journal == run.journal,
             "seed {seed}"

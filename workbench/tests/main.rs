@@ -4,7 +4,6 @@ mod any_bytes;
 mod assessment;
 mod capacity;
 mod checks;
-mod churn;
 mod claims;
 mod command;
 mod comparison;
@@ -12,6 +11,7 @@ mod custom;
 mod determinism;
 mod draw;
 mod explain;
+mod flags;
 mod imported;
 mod lab;
 mod node_state;
@@ -27,6 +27,7 @@ mod scenarios;
 mod services;
 mod shrink;
 mod standard_library;
+mod support;
 
 #[global_allocator]
 static ALLOCATOR: workbench::CountingAllocator = workbench::CountingAllocator;

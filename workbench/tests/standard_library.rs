@@ -18,6 +18,8 @@ use world::checker::Verdict;
 use world::plan::scenario::ScenarioFile;
 use world::record::history::{self, Kind};
 
+use crate::support::scenario_options;
+
 const IDS: &str = "-w unique-ids --node-count 3 --concurrency 10n --time-limit 2 --rate 50";
 
 /// How a server makes an ID.
@@ -50,7 +52,7 @@ fn run<S: Source>(flags: &str, seed: u64) -> JudgedRun {
 
 fn scenario(steps: &str) -> Options {
     let text = format!("workload = 'unique-ids'\nnode-count = 2\nsteps = [{steps}]");
-    Options::of_scenario(ScenarioFile::new("test", text)).unwrap()
+    scenario_options(text)
 }
 
 fn ids(run: &JudgedRun) -> Vec<Value> {
@@ -211,7 +213,7 @@ fn clock_faults_can_be_written_as_a_scenario() {
     let options = SLOW_IDS.parse::<Options>().unwrap().for_seed(1);
     let text = options.render_scenario(&options.whole_plan(1).unwrap(), 1);
     assert!(text.matches("clock = ").count() > 5, "{text}");
-    let written = Options::of_scenario(ScenarioFile::new("test", text)).unwrap();
+    let written = scenario_options(text);
     let again = judge_run(Program::of::<Ids<Millis>>(), &written, 1).unwrap();
     assert!(again.journal == run::<Millis>(SLOW_IDS, 1).journal);
 }

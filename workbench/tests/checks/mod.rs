@@ -1,11 +1,10 @@
 //! The checks and the results of hand-made runs.
 
 mod any_numbers;
-mod causes;
 mod counter;
-mod evidence;
 mod examples;
 mod explain;
+mod explanations;
 mod history_files;
 mod kafka;
 mod lin_kv;

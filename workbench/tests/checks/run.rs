@@ -8,6 +8,7 @@ use world::names::NodeNames;
 use world::record::history::{Failure, History, Kind, OperationId, Value};
 use world::record::invalid_output::InvalidOutput;
 use world::record::journal::{MessageCounts, TrafficByKind};
+use world::record::outages::{self, Verb};
 use world::record::value_set::ValueSet;
 use world::time::Time;
 use world::workload::set::SetFullResults;
@@ -16,6 +17,12 @@ use world::workload::{Input, Results, WorkloadKind, WorkloadOptions, check, chec
 /// Enough nodes for any hand-made run.
 pub fn nodes() -> NodeNames {
     NodeNames::numbered(14)
+}
+
+/// Records that `nodes` are killed, started, paused or resumed.
+pub fn nemesis(run: &mut Run, ms: i64, verb: Verb, nodes: &[&str]) {
+    let hit: Vec<_> = nodes.iter().map(|node| (*node, None)).collect();
+    outages::record(&mut run.history, Time::from_millis(ms), verb, json!(nodes), &hit);
 }
 
 /// A run of three nodes. Process p uses node p mod 3; times are in milliseconds.

@@ -16,8 +16,8 @@ use world::record::outages::Verb;
 use world::time::Time;
 use world::workload::WorkloadKind::{self, Broadcast, Echo, LinKv, TxnListAppend, TxnRwRegister};
 
-use crate::checks::causes::nemesis;
-use crate::checks::run::Run;
+use crate::checks::run::{Run, nemesis};
+use crate::support::scenario_options;
 
 const CORRECT: u8 = 0;
 const APPLIES_REJECTED_CAS: u8 = 1;
@@ -98,7 +98,7 @@ fn the_scenario_of_a_whole_run_keeps_its_verdict() {
     let flags = "-w lin-kv --node-count 1 --concurrency 2n --time-limit 2 --rate 20";
     let options: Options = flags.parse().unwrap();
     let text = options.render_scenario(&options.whole_plan(1).unwrap(), 1);
-    let written = Options::of_scenario(ScenarioFile::new("whole", text)).unwrap();
+    let written = scenario_options(text);
     let verdicts =
         [options, written].map(|options| run::<NEVER_READY>(&options, 1).results.verdict);
     assert_eq!(verdicts, [Invalid; 2]);

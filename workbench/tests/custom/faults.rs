@@ -10,6 +10,7 @@ use workbench::{Finding, Stage, Verdict};
 use world::plan::scenario::ScenarioFile;
 
 use super::{Counter, run};
+use crate::support::scenario_options;
 
 const TAKE: &str = "{ at = 0, node = 'a', op = 'take' }";
 
@@ -77,7 +78,7 @@ fn a_sweep_needs_one_run_that_tested_something_unless_it_has_a_scenario() {
         format!("-w needs-faults --node-count 5 --time-limit 3 {faults}").parse().unwrap()
     });
     let scenario = format!("workload = 'needs-faults'\nnodes = ['a']\nsteps = [{TAKE}]");
-    let scenario = Options::of_scenario(ScenarioFile::new("calm.toml", scenario)).unwrap();
+    let scenario = scenario_options(scenario);
     assert_eq!(sweep(&[&calm, &calm]), (2, true));
     assert_eq!(sweep(&[&calm, &faulty]), (0, false));
     assert_eq!(sweep(&[&scenario]), (0, true));

@@ -19,6 +19,8 @@ use workbench::{Finding, Stage};
 use world::plan::scenario::ScenarioFile;
 use world::random;
 
+use crate::support::scenario_options;
+
 const LENGTH: Duration = Duration::from_secs(9);
 const TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -285,9 +287,7 @@ fn a_late_answer_does_not_hide_that_clients_were_kept_waiting() {
 fn a_flag_that_is_added_to_a_saved_scenario_does_not_excuse_its_failure() {
     let run = options("--nodes w21003,n1,n2 --rate 1");
     let saved = format!("liveness = 2\n{}", run.saved_scenario(1).unwrap());
-    assert!(
-        !judge(&Options::of_scenario(ScenarioFile::new("saved", saved)).unwrap(), 1).is_valid()
-    );
+    assert!(!judge(&scenario_options(saved), 1).is_valid());
 }
 
 #[test]
@@ -295,7 +295,5 @@ fn a_node_that_is_down_for_the_whole_run_is_not_blamed() {
     options("");
     let scenario = "workload = 'generated'\nnodes = ['h00003']\nmust-serve = 'cluster'\njudged-as = 'seed'\n\
                     steps = [{ at = 0, kill = 'all' }, { at = 1, node = 'h00003', op = 'get', value = { key = 0 } }]";
-    assert!(
-        judge(&Options::of_scenario(ScenarioFile::new("down", scenario)).unwrap(), 1).is_valid()
-    );
+    assert!(judge(&scenario_options(scenario), 1).is_valid());
 }

@@ -237,3 +237,30 @@ impl Flaw for RepeatsValues {
         Ok(values.iter().chain(values.iter()).copied().collect())
     }
 }
+
+/// Forwards every value it receives, new or not.
+pub struct Parrot {
+    node: Node,
+}
+
+impl Handler for Parrot {
+    type Request = Request;
+    type Response = Response;
+
+    fn init(node: Node) -> Self {
+        Parrot { node }
+    }
+
+    async fn handle(&self, request: Request) -> Result<Response> {
+        match request {
+            Request::Broadcast { message } => {
+                for peer in self.node.peers() {
+                    self.node.send(peer, &Request::Broadcast { message });
+                }
+                Ok(Response::BroadcastOk)
+            }
+            Request::Read => Ok(Response::ReadOk { messages: vec![] }),
+            Request::Topology { .. } => Ok(Response::TopologyOk),
+        }
+    }
+}

@@ -12,6 +12,7 @@ use workbench::simulation::{JudgedRun, judge_run};
 use world::plan::scenario::ScenarioFile;
 
 use super::{run, server};
+use crate::support::scenario_options;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -131,7 +132,7 @@ fn a_task_from_tokio_spawn_sees_its_nodes_wrong_clock() {
 #[test]
 fn a_task_that_escapes_a_pause_prevents_a_verdict() {
     let scenario = "workload = 'unique-ids'\nnode-count = 2\nsteps = [{ at = 61.5, pause = 'n0' }, { at = 65, resume = 'n0' }]";
-    let options = Options::of_scenario(ScenarioFile::new("the scenario", scenario)).unwrap();
+    let options = scenario_options(scenario);
     let error = judge_run(Program::of::<Saves<true>>(), &options, 1).unwrap_err().to_string();
     assert!(error.starts_with("n0 wrote to its disk while it was paused"), "{error}");
 }

@@ -2,7 +2,7 @@
 
 mod lives;
 mod statics;
-pub mod stories;
+mod stories;
 mod verdicts;
 
 use runner::cluster::tasks::Program;
@@ -10,9 +10,11 @@ use workbench::options::Options;
 use workbench::simulation::{JudgedRun, judge_run};
 use world::plan::scenario::ScenarioFile;
 
+use crate::support::scenario_options;
+
 #[track_caller]
 fn run(program: Program, scenario: &str) -> JudgedRun {
-    let options = Options::of_scenario(ScenarioFile::new("the scenario", scenario)).unwrap();
+    let options = scenario_options(scenario);
     judge_run(program, &options, options.seed_or_random()).unwrap()
 }
 

@@ -15,6 +15,7 @@ use workbench::sweep::judge_seed;
 use world::record::journal::Journal;
 
 use super::{run, server};
+use crate::support::story_of;
 
 const IDS: &str = "-w unique-ids --node-count 2 --time-limit 10 --rate 100 --concurrency 10n \
                    --nemesis kill --nemesis-interval 0.5";
@@ -73,10 +74,6 @@ impl<const BUG: u8> Handler for Counter<BUG> {
         }
         Ok(json!({"type": "generate_ok", "id": format!("{}-{count}", self.node.id())}))
     }
-}
-
-pub fn story_of(run: &JudgedRun) -> String {
-    story(&run.whole_window(), &run.recording.history)
 }
 
 /// Shrinks the first failing seed, and simulates the result.

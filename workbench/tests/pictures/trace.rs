@@ -19,6 +19,7 @@ use world::record::journal::Fate;
 use world::time::Time;
 
 use crate::command::workbench;
+use crate::support::scenario_options;
 
 /// A short run in which messages have every possible fate.
 fn run(seed: u64) -> JudgedRun {
@@ -250,7 +251,7 @@ fn the_set_up_of_a_large_cluster_is_abridged() {
     let of_size = |nodes: usize| {
         let steps = "steps = [{ at = 0, node = 'n0', op = 'read' }]";
         let scenario = format!("workload = 'broadcast'\nnode-count = {nodes}\n{steps}");
-        let options = Options::of_scenario(ScenarioFile::new("read.toml", scenario)).unwrap();
+        let options = scenario_options(scenario);
         trace(&judge_run(Program::of::<Server>(), &options, 1).unwrap().window(window(0, 1)))
     };
     let (small, large) = (of_size(25), of_size(200));

@@ -7,10 +7,12 @@ use std::thread;
 use std::time::Duration;
 
 use common::{ErrorCode, Handler, Mutex, Node, Result};
+use known_bad::broadcast::Parrot;
+use known_bad::logs::in_memory::{Faultless, InMemory};
+use known_bad::transactions::one_node::{KeepsWhatFailed, OneNode};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::transactions::KeepsWhatItAborts;
 use crate::{bad_nodes, statics};
 
 /// Runs as the node called `name`. Every node first logs its process ID.
@@ -26,8 +28,8 @@ pub fn run(name: &str) -> ExitCode {
         "claims" => crate::claims::run(),
         "counts-in-lin-kv" => common::run::<Counts>(),
         "holds-a-lock" => crate::restarts::hold_a_lock(),
-        "keeps-logs" => common::run::<KeepsLogs>(),
-        "keeps-what-it-aborts" => common::run::<KeepsWhatItAborts>(),
+        "keeps-logs" => common::run::<InMemory<Faultless>>(),
+        "keeps-what-it-aborts" => common::run::<OneNode<KeepsWhatFailed>>(),
         _ => known_bad::outages::named(name)
             .map_or_else(|| bad_nodes::run(name), |case| (case.process)()),
     }
@@ -43,7 +45,7 @@ pub fn simulate(name: &str) -> ExitCode {
         "stalls" => workbench::simulate::<Server<Stalls>>(),
         "prints" => workbench::simulate::<Server<Prints>>(),
         "broadcast-3c" => workbench::simulate::<broadcast_3c::Server>(),
-        "storms" => workbench::simulate::<Storms>(),
+        "storms" => workbench::simulate::<Parrot>(),
         "is-stopped" => workbench::simulate::<crate::delays::StopsTheSimulation>(),
         "sleeps" => workbench::simulate::<Sleeps>(),
         "passes-as-the-example" => workbench::simulate::<PassesAsTheExample>(),
@@ -199,28 +201,6 @@ impl<P: Peers> Handler for Server<P> {
     }
 }
 
-/// Forwards every value, even if it has seen it before.
-struct Storms {
-    node: Node,
-}
-
-impl Handler for Storms {
-    type Request = Request;
-    type Response = Response;
-
-    fn init(node: Node) -> Self {
-        Storms { node }
-    }
-
-    async fn handle(&self, request: Request) -> Result<Response> {
-        if let Request::Broadcast { .. } = request {
-            self.node.peers().iter().for_each(|peer| self.node.send(peer, &request));
-            return Ok(Response::BroadcastOk);
-        }
-        Ok(Response::TopologyOk)
-    }
-}
-
 /// Blocks its thread with a real sleep, which a simulated node must not do.
 struct Sleeps;
 
@@ -291,51 +271,5 @@ impl Handler for Counts {
                 done => return done.map(|_| Response::GenerateOk { id: format!("{next:?}") }),
             }
         }
-    }
-}
-
-/// Keeps logs in memory without replication, which is correct only on a single node.
-struct KeepsLogs {
-    logs: Mutex<BTreeMap<String, Vec<Value>>>,
-}
-
-#[derive(Deserialize)]
-#[serde(tag = "type", rename_all = "snake_case")]
-enum LogRequest {
-    Send { key: String, msg: Value },
-    Poll { offsets: BTreeMap<String, usize> },
-    CommitOffsets,
-    ListCommittedOffsets,
-}
-
-impl Handler for KeepsLogs {
-    type Request = LogRequest;
-    type Response = Value;
-
-    fn init(_node: Node) -> Self {
-        KeepsLogs { logs: Mutex::default() }
-    }
-
-    async fn handle(&self, request: LogRequest) -> Result<Value> {
-        let mut logs = self.logs.lock();
-        Ok(match request {
-            LogRequest::Send { key, msg } => {
-                let log = logs.entry(key).or_default();
-                log.push(msg);
-                json!({"type": "send_ok", "offset": log.len() - 1})
-            }
-            LogRequest::Poll { offsets } => {
-                let new = |(key, from): (String, usize)| {
-                    let log = logs.get(&key)?.iter().enumerate().skip(from);
-                    Some((key, log.collect::<Vec<_>>()))
-                };
-                let msgs: BTreeMap<_, _> = offsets.into_iter().filter_map(new).collect();
-                json!({"type": "poll_ok", "msgs": msgs})
-            }
-            LogRequest::CommitOffsets => json!({"type": "commit_offsets_ok"}),
-            LogRequest::ListCommittedOffsets => {
-                json!({"type": "list_committed_offsets_ok", "offsets": {}})
-            }
-        })
     }
 }

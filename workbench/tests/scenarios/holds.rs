@@ -8,8 +8,8 @@ use workbench::simulation::JudgedRun;
 use world::plan::scenario::ScenarioFile;
 use world::time::Time;
 
-use super::run;
-use crate::churn::servers::NeedsAll;
+use crate::support::run_scenario;
+use crate::support::servers::NeedsAll;
 
 /// The server answers when both peers have replied to its ping.
 const HELD_REPLY: &str = r#"workload = "unique-ids"
@@ -38,7 +38,7 @@ fn assert_replies(run: &JudgedRun, millis: [i64; 5]) {
 
 #[test]
 fn only_messages_sent_on_the_link_during_the_hold_wait_for_its_end() {
-    assert_replies(&run::<NeedsAll>(HELD_REPLY), [0, 1400, 1400, 1200, 1500]);
+    assert_replies(&run_scenario::<NeedsAll>(HELD_REPLY), [0, 1400, 1400, 1200, 1500]);
 }
 
 fn overtaken_reply() -> String {
@@ -47,12 +47,12 @@ fn overtaken_reply() -> String {
 
 #[test]
 fn messages_sent_after_the_cutoff_overtake_the_held_messages() {
-    assert_replies(&run::<NeedsAll>(&overtaken_reply()), [0, 1400, 1200, 1200, 1500]);
+    assert_replies(&run_scenario::<NeedsAll>(&overtaken_reply()), [0, 1400, 1200, 1200, 1500]);
 }
 
 #[test]
 fn a_hold_never_shortens_a_latency() {
-    let run = run::<NeedsAll>(&format!("latency = 150\n{HELD_REPLY}"));
+    let run = run_scenario::<NeedsAll>(&format!("latency = 150\n{HELD_REPLY}"));
     assert_replies(&run, [300, 1400, 1500, 1500, 1800]);
 }
 
@@ -61,7 +61,7 @@ fn the_end_of_the_main_phase_releases_messages() {
     let text = format!("time-limit = 1.6\n{HELD_REPLY}")
         .replace("1.4", "9")
         .replace("at = 1,", "at = 1.2,");
-    assert_replies(&run::<NeedsAll>(&text), [0, 1600, 1600, 1200, 1600]);
+    assert_replies(&run_scenario::<NeedsAll>(&text), [0, 1600, 1600, 1200, 1600]);
 }
 
 #[test]

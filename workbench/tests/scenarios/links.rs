@@ -9,7 +9,7 @@ use workbench::simulation::JudgedRun;
 use world::plan::scenario::ScenarioFile;
 use world::time::Time;
 
-use super::run;
+use crate::support::run_scenario;
 
 /// For each request, sends n1 two messages in a format that only `describe` can read.
 struct Opaque(Node);
@@ -60,9 +60,12 @@ fn arrivals(run: &JudgedRun) -> Vec<String> {
 
 #[test]
 fn on_an_ordered_link_a_message_waits_for_a_slow_predecessor() {
-    assert_eq!(arrivals(&run::<Opaque>(&scenario("", "latency = 500"))), ["0b 100", "0a 500"]);
     assert_eq!(
-        arrivals(&run::<Opaque>(&scenario("fifo = true", "latency = 500"))),
+        arrivals(&run_scenario::<Opaque>(&scenario("", "latency = 500"))),
+        ["0b 100", "0a 500"]
+    );
+    assert_eq!(
+        arrivals(&run_scenario::<Opaque>(&scenario("fifo = true", "latency = 500"))),
         ["0a 500", "0b 500"]
     );
 }
@@ -73,13 +76,17 @@ fn one_copy_of_a_duplicate_can_be_late_also_in_the_lab() {
     let in_lab =
         Experiment::read(ScenarioFile::new("file", text.as_str())).unwrap().scenario().unwrap();
     for text in [text, in_lab] {
-        assert_eq!(arrivals(&run::<Opaque>(&text)), ["0a 100", "0b 100", "0a 700"], "{text}");
+        assert_eq!(
+            arrivals(&run_scenario::<Opaque>(&text)),
+            ["0a 100", "0b 100", "0a 700"],
+            "{text}"
+        );
     }
 }
 
 #[test]
 fn pictures_show_the_description_and_the_journal_keeps_the_body() {
-    let run = run::<Opaque>(&scenario("", "latency = 100"));
+    let run = run_scenario::<Opaque>(&scenario("", "latency = 100"));
     assert!(
         run.journal.contains(r#""type":"blob"},"description":{"term":10,"type":"heartbeat"}"#),
         "{}",

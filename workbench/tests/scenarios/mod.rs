@@ -17,12 +17,7 @@ use world::checker::Verdict;
 use world::plan::scenario::ScenarioFile;
 use world::time::Time;
 
-/// A run of `H` in the scenario `text`.
-fn run<H: Handler>(text: &str) -> JudgedRun {
-    let options = Options::of_scenario(ScenarioFile::new("scenario", text));
-    let options = options.unwrap_or_else(|error| panic!("{error}\n\n{text}"));
-    judge_run(Program::of::<H>(), &options, options.seed_or_random()).unwrap()
-}
+use crate::support::run_scenario;
 
 #[test]
 fn the_whole_plan_of_a_seed_is_a_scenario_with_the_same_journal() {
@@ -31,7 +26,7 @@ fn the_whole_plan_of_a_seed_is_a_scenario_with_the_same_journal() {
         for seed in 1..=5 {
             let drawn = judge_run(Program::of::<H>(), &options, seed).unwrap();
             let text = options.render_scenario(&options.whole_plan(seed).unwrap(), seed);
-            let written = run::<H>(&text);
+            let written = run_scenario::<H>(&text);
             assert_eq!(written.journal, drawn.journal, "{flags}, seed {seed}");
             assert_eq!(written.results.verdict, drawn.results.verdict);
         }
@@ -57,20 +52,20 @@ steps = [
 
 #[test]
 fn a_partition_and_a_broadcast_are_enough_to_lose_a_value() {
-    let lost = run::<broadcast_3b::Server>(CUT);
+    let lost = run_scenario::<broadcast_3b::Server>(CUT);
     insta::assert_snapshot!(lost.printed());
-    assert_eq!(run::<broadcast_3b::Server>(CUT).journal, lost.journal);
-    let kept = run::<broadcast_3c::Server>(CUT);
+    assert_eq!(run_scenario::<broadcast_3b::Server>(CUT).journal, lost.journal);
+    let kept = run_scenario::<broadcast_3c::Server>(CUT);
     assert_eq!(kept.results.findings(), []);
     let healed =
         CUT.replace("\n  { at = 0, node", "\n  { at = 0, heal = true },\n  { at = 0, node");
-    assert_eq!(run::<broadcast_3b::Server>(&healed).results.findings(), []);
+    assert_eq!(run_scenario::<broadcast_3b::Server>(&healed).results.findings(), []);
 }
 
 /// Requests to one node at the same time come from different clients, and so do not wait for each other.
 #[test]
 fn operations_happen_at_their_node_and_at_their_time() {
-    let run = run::<broadcast_3c::Server>(
+    let run = run_scenario::<broadcast_3c::Server>(
         r#"
         workload = "broadcast"
         node-count = 3
@@ -109,7 +104,7 @@ fn operations_happen_at_their_node_and_at_their_time() {
 /// The first broadcast waits for a free worker, so the second is sent before it. Only the first is acknowledged.
 #[test]
 fn a_broadcast_that_overtakes_a_queued_broadcast_does_not_cause_a_lost_value() {
-    let run = run::<Server<Flawless>>(
+    let run = run_scenario::<Server<Flawless>>(
         r#"
         workload = "broadcast"
         node-count = 3
@@ -142,7 +137,7 @@ impl Flaw for AlwaysReturnsZero {
 
 #[test]
 fn strict_rejects_a_read_of_the_value_that_is_broadcast_next() {
-    let run = run::<Server<AlwaysReturnsZero>>(
+    let run = run_scenario::<Server<AlwaysReturnsZero>>(
         r#"
         workload = "broadcast"
         node-count = 1
@@ -166,13 +161,15 @@ fn the_warning_about_shared_state_needs_a_value_from_another_node() {
         )
     };
     let warning = "values reached other nodes";
-    assert!(!run::<Server<AlwaysReturnsZero>>(&scenario("n0")).printed().contains(warning));
-    assert!(run::<Server<AlwaysReturnsZero>>(&scenario("n1")).printed().contains(warning));
+    assert!(
+        !run_scenario::<Server<AlwaysReturnsZero>>(&scenario("n0")).printed().contains(warning)
+    );
+    assert!(run_scenario::<Server<AlwaysReturnsZero>>(&scenario("n1")).printed().contains(warning));
 }
 
 #[test]
 fn a_partition_lasts_until_the_next_one_or_the_heal() {
-    let run = run::<broadcast_3c::Server>(
+    let run = run_scenario::<broadcast_3c::Server>(
         r#"
         workload = "broadcast"
         node-count = 3
@@ -192,11 +189,12 @@ fn a_partition_lasts_until_the_next_one_or_the_heal() {
 /// Runs have stored their plans as scenarios since the second release.
 #[test]
 fn the_scenarios_of_released_runs_still_run() {
-    let run_again = run::<broadcast_3c::Server>(include_str!(
+    let run_again = run_scenario::<broadcast_3c::Server>(include_str!(
         "../released/2/broadcast/20261217T213856.507/scenario.toml"
     ));
     assert_eq!((run_again.results.stats.total.ok, run_again.results.findings()), (43, vec![]));
-    let run_again =
-        run::<echo::Server>(include_str!("../released/2/echo/20261217T213856.812/scenario.toml"));
+    let run_again = run_scenario::<echo::Server>(include_str!(
+        "../released/2/echo/20261217T213856.812/scenario.toml"
+    ));
     assert_eq!((run_again.results.stats.total.ok, run_again.results.findings()), (13, vec![]));
 }

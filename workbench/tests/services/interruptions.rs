@@ -12,7 +12,8 @@ use workbench::simulation::judge_run;
 use world::plan::scenario::ScenarioFile;
 
 use super::ids::ask;
-use crate::outages::stories::story_of;
+use crate::support::scenario_options;
+use crate::support::story_of;
 
 /// Applies a transaction to `lin-kv` key by key, slowly, so a kill leaves half of it.
 struct KeyByKey<const SAVES: bool>(Node);
@@ -52,7 +53,7 @@ fn summary_and_story(program: Program) -> (String, String) {
         { at = 2, node = 'n1', op = 'txn', value = [['append', 7, 1], ['append', 8, 1]] },
         { at = 2.1, kill = 'n1' },
         { at = 3, node = 'n2', op = 'txn', value = [['r', 7], ['r', 8]] }]";
-    let options = Options::of_scenario(ScenarioFile::new("the scenario", scenario)).unwrap();
+    let options = scenario_options(scenario);
     let unshrunk = shrink(&program, &options, 1, |_, _| false).unwrap();
     let run = judge_run(program, &options, 1).unwrap();
     let smallest = Shrunk { is_cut_short: false, ..unshrunk }.summed_up(&run).unwrap();

@@ -11,7 +11,8 @@ use workbench::simulation::{JudgedRun, judge_run};
 use world::plan::scenario::ScenarioFile;
 
 use super::ids::ask;
-use crate::outages::stories::story_of;
+use crate::support::scenario_options;
+use crate::support::story_of;
 
 /// Reads every list as empty. Before it replies, it locks its first key, overwrites a commit
 /// record, and makes `CALLS` rounds of irrelevant calls.
@@ -52,7 +53,7 @@ fn stale_read<const CALLS: u64>() -> JudgedRun {
     let scenario = "workload = 'txn-list-append'\nnode-count = 1\nsteps = [
         { at = 0, node = 'n0', op = 'txn', value = [['append', 7, 1]] },
         { at = 1, node = 'n0', op = 'txn', value = [['r', 7]] }]";
-    let options = Options::of_scenario(ScenarioFile::new("the scenario", scenario)).unwrap();
+    let options = scenario_options(scenario);
     judge_run(Program::of::<Chatty<CALLS>>(), &options, 1).unwrap()
 }
 

@@ -4,7 +4,7 @@ use std::thread;
 use std::time::Duration;
 
 use common::{Handler, Node, Result};
-use known_bad::broadcast::{Request, Response};
+use known_bad::broadcast::{Parrot, Request, Response};
 use known_bad::logs::at_service::Cells;
 use known_bad::protocol::talks_to_itself;
 use runner::cluster::tasks::Program;
@@ -12,33 +12,6 @@ use workbench::options::Options;
 use workbench::simulation::judge_run;
 use world::error::Error;
 use world::plan::scenario::ScenarioFile;
-
-/// Forwards every value it receives, new or not.
-struct Parrot {
-    node: Node,
-}
-
-impl Handler for Parrot {
-    type Request = Request;
-    type Response = Response;
-
-    fn init(node: Node) -> Self {
-        Parrot { node }
-    }
-
-    async fn handle(&self, request: Request) -> Result<Response> {
-        match request {
-            Request::Broadcast { message } => {
-                for peer in self.node.peers() {
-                    self.node.send(peer, &Request::Broadcast { message });
-                }
-                Ok(Response::BroadcastOk)
-            }
-            Request::Read => Ok(Response::ReadOk { messages: vec![] }),
-            Request::Topology { .. } => Ok(Response::TopologyOk),
-        }
-    }
-}
 
 /// A server whose handler never returns from the first broadcast.
 struct Stuck;

@@ -104,12 +104,7 @@ fn each_stage_fails_the_next_challenge() {
 #[test]
 #[ignore = "takes minutes: for whoever changes a check or churn"]
 fn correct_raft_designs_are_valid_with_a_thousand_seeds() {
-    let blamed = correct_designs().into_iter().filter_map(|design| {
-        let blame = design.blame(WATCHED);
-        eprintln!("{}: {}", design.name(), if blame.is_none() { "1000 valid" } else { "blamed" });
-        blame
-    });
-    assert_eq!(blamed.collect::<String>(), "");
+    super::assert_valid_with_a_thousand_seeds(correct_designs().into());
 }
 
 #[test]

@@ -4,11 +4,10 @@ use std::any::Any;
 use std::time::Duration;
 
 use book_rules::Subject;
-use common::{ErrorCode, Handler, Node, Result, serve};
+use common::{ErrorCode, Handler, Kv, Node, Result, serve};
 use runner::cluster::tasks::Program;
+use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
-use serde::{Deserialize, Serialize};
-use serde_json::json;
 
 /// How long a request to a node or a service may take.
 pub const RPC_TIMEOUT: Duration = Duration::from_secs(1);
@@ -84,29 +83,23 @@ pub async fn deliver(node: Node, peer: String, request: impl Serialize + Sync, t
 pub struct Store(pub Node, pub &'static str);
 
 impl Store {
+    fn kv(&self) -> Kv {
+        Kv::new(self.0.clone(), self.1, RPC_TIMEOUT)
+    }
+
     pub async fn read<T: DeserializeOwned>(&self, key: &str) -> Result<Option<T>> {
-        #[derive(Deserialize)]
-        struct ReadOk<T> {
-            value: T,
-        }
-        match self.0.rpc(self.1, &json!({"type": "read", "key": key}), RPC_TIMEOUT).await {
-            Ok(ReadOk { value }) => Ok(Some(value)),
-            Err(error) if error.code == ErrorCode::KeyDoesNotExist => Ok(None),
-            Err(error) => Err(error),
-        }
+        self.kv().read(key).await
     }
 
     pub async fn write(&self, key: &str, value: impl Serialize) -> Result<()> {
-        let write = json!({"type": "write", "key": key, "value": value});
-        self.0.rpc::<IgnoredAny>(self.1, &write, RPC_TIMEOUT).await.map(drop)
+        self.kv().write(key, value).await
     }
 
     /// Replaces `from` by `to`. False if the key has another value.
     pub async fn cas<T: Serialize>(&self, key: &str, from: T, to: T) -> Result<bool> {
-        let cas = json!({"type": "cas", "key": key, "from": from, "to": to, "create_if_not_exists": true});
-        match self.0.rpc::<IgnoredAny>(self.1, &cas, RPC_TIMEOUT).await {
+        match self.kv().cas_or_create(key, from, to).await {
             Err(error) if error.code == ErrorCode::PreconditionFailed => Ok(false),
-            answer => answer.map(|_| true),
+            answer => answer.map(|()| true),
         }
     }
 

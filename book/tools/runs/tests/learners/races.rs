@@ -108,12 +108,7 @@ fn correct_counterparts_are_valid() {
 #[test]
 #[ignore = "takes minutes: for whoever changes a check or a race"]
 fn correct_counterparts_are_valid_with_a_thousand_seeds() {
-    let blamed = servers(&[Is::Right]).into_iter().filter_map(|right| {
-        let blame = right.blame(WATCHED);
-        eprintln!("{}: {}", right.name(), if blame.is_none() { "1000 valid" } else { "blamed" });
-        blame
-    });
-    assert_eq!(blamed.collect::<String>(), "");
+    super::assert_valid_with_a_thousand_seeds(servers(&[Is::Right]));
 }
 
 #[test]

@@ -1,0 +1,60 @@
+//! The explanations of duplicated IDs.
+
+use std::time::Duration;
+
+use serde_json::{Value as Json, json};
+use workbench::output::seed_outcome::{PartitionOutcome, SeedOutcome};
+use workbench::output::summary::{outage_entry, summary};
+use workbench::output::tally::Tally;
+use world::checker::{Availability, Finding, Verdict};
+use world::clock::ClockError;
+use world::network::partition::PartitionShape;
+use world::record::history::{Failure, Value};
+use world::record::outages::{self, Verb};
+use world::record::{clocks, liveness};
+use world::time::Time;
+use world::workload::WorkloadKind::{
+    self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, TxnListAppend, TxnRwRegister, UniqueIds,
+};
+use world::workload::lin_kv::LinKvResults;
+use world::workload::{DuplicatedId, Explanation};
+
+use super::{ROUNDED, explain, next, nouns, printed, printed_with, restart, then, transaction};
+use crate::checks::counter::final_read;
+use crate::checks::run::{Run, nemesis, nodes};
+use crate::support::{assert_contains, unwrapped};
+
+fn generated(ids: impl IntoIterator<Item = Json>) -> String {
+    let mut run = Run::new();
+    for (ms, id) in (0..).zip(ids) {
+        let generate = run.invoke_json(ms, 0, "generate", json!(null));
+        run.ok(ms, generate, id);
+    }
+    printed(&run, UniqueIds)
+}
+
+#[test]
+fn duplicated_ids_that_look_rounded_get_a_hint() {
+    let advice = "above 2^53 and look rounded to 64-bit floats: send them as strings";
+    assert_contains(&generated([ROUNDED; 2].map(Json::from)), advice);
+    assert_contains(&generated([ROUNDED; 2].map(|id| json!(["n0", id]))), advice);
+    for ids in [[ROUNDED, ROUNDED, ROUNDED + 1], [7, 7, ROUNDED]] {
+        assert!(!generated(ids.map(Json::from)).contains("rounded"), "{ids:?}");
+    }
+}
+
+#[test]
+fn only_numeric_ids_have_a_range() {
+    assert_contains(&generated((1..=100).map(Json::from)), "from 1 to 100");
+    let strings = generated((1..=100).map(|count| json!(format!("n0-{count}"))));
+    assert_contains(&strings, r#"such as "n0-1" and "n0-99""#);
+}
+
+#[test]
+fn reasons_keep_their_type_when_they_mention_a_clock() {
+    let mut run = Run::new();
+    clocks::record(&mut run.history, Time::ZERO, "n0", ClockError::in_seconds(-1.0, 0.0));
+    (0..2).for_each(|_| then(&mut run, 0, "generate", Json::Null, json!(7)));
+    assert_contains(&printed(&run, UniqueIds), "n0's wall clock was");
+    assert_eq!(explain(&run, UniqueIds).of::<DuplicatedId>().len(), 1);
+}
