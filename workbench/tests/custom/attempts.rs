@@ -12,6 +12,8 @@ use workbench::options::Options;
 use workbench::shrink::story;
 use workbench::{Simulated, Stage};
 
+use crate::support::{assert_contains, unwrapped};
+
 /// Each node's name says what it does. `to-x` redirects to the node x.
 struct Server(Node, AtomicU64);
 
@@ -126,6 +128,41 @@ fn a_client_that_gives_up_on_redirects_is_not_reported_as_a_timeout() {
 fn the_story_lists_the_attempts_of_an_operation() {
     let run = run("to-slow", 5);
     insta::assert_snapshot!(story(&run.whole_window(), &run.recording.history));
+}
+
+/// Sends a second, different request as part of each operation.
+struct TwoStep;
+
+impl Workload for TwoStep {
+    const NAME: &str = "two-step";
+    type Request = Request;
+    type Response = Response;
+
+    fn generate(_number: u64, _random: &mut Random) -> Request {
+        Request::Take { attempts: 1 }
+    }
+
+    async fn invoke(client: &mut Client<Self>, request: &Request) {
+        client.rpc("ok", request, Duration::from_millis(300)).await;
+        client.rpc("rejecting", &Request::Take { attempts: 2 }, Duration::from_millis(300)).await;
+    }
+
+    fn check(_history: &History<Self>) -> std::result::Result<(), Violation> {
+        Ok(())
+    }
+}
+
+#[test]
+fn the_story_quotes_each_different_request_of_an_operation_with_its_own_reply() {
+    let scenario = "workload = 'two-step'\nnodes = ['ok', 'rejecting']\n\
+                    steps = [{ at = 1, node = 'ok', op = 'take', value = { attempts = 1 } }]";
+    let run = Stage::with_flags("", "").with_workload::<TwoStep>().scenario::<Server>(scenario);
+    let story = unwrapped(&story(&run.whole_window(), &run.recording.history));
+    assert_contains(&story, "attempt 1 of take attempts:1 at ok: take_ok ticket:1");
+    assert_contains(
+        &story,
+        "take attempts:2 at rejecting, as part of take attempts:1: error code:14",
+    );
 }
 
 #[test]

@@ -12,19 +12,22 @@ use crate::report::message_window::{Message, MessageWindow};
 ///
 /// An operation gets no lines if its attempts took no time, because its result names the node that answered. An attempt
 /// that got the same reply as an earlier one gets no line either, unless it is the last, so the numbers may have gaps.
+/// A client may also send other requests as part of the operation. Each of those is quoted.
 pub fn lines(window: &MessageWindow, operation: &str, request: &ClientRequest) -> Vec<Line> {
     let requests = &request.attempts;
     let ([first, .., last], Some(end)) = (&requests[..], request.ending.time()) else {
         return vec![];
     };
-    if !is_later(last.sent, first.sent) {
-        return vec![];
-    }
     let mut messages: Vec<&Message> = window.messages.iter().collect();
     messages
         .retain(|it| [it.src, it.dest].contains(&first.src) && it.id >= first.id && it.sent <= end);
     messages.sort_compact_by_key(|message| message.id);
     let (quoter, mut seen) = (quoter(messages.iter().copied()), IndexSet::default());
+    let is_repetition = |request: &Message| body(request, &quoter) == body(first, &quoter);
+    if !is_later(last.sent, first.sent) && requests.iter().all(|request| is_repetition(request)) {
+        return vec![];
+    }
+
     let line = |(index, request): (usize, &&Message)| {
         let reply = messages.iter().find(|it| field(it, "in_reply_to") == field(request, "msg_id"));
         let next = requests.get(index + 1).map_or(end, |next| next.sent);
@@ -32,11 +35,16 @@ pub fn lines(window: &MessageWindow, operation: &str, request: &ClientRequest) -
         let result = match reply.map(|reply| (body(reply, &quoter), reply.sent)) {
             None => "no reply in time".to_owned(),
             Some((reply, at)) if at > next => format!("{reply}, too late, at {at}"),
+            Some((reply, _)) if !is_repetition(request) => reply,
             Some((reply, _)) if seen.insert((request.dest, reply.clone())) => reply,
             Some((reply, _)) if index + 1 == requests.len() => reply,
             Some(_) => return None,
         };
-        let text = format!("attempt {} of {operation} at {node}: {result}", index + 1);
+        let text = if is_repetition(request) {
+            format!("attempt {} of {operation} at {node}: {result}", index + 1)
+        } else {
+            format!("{} at {node}, as part of {operation}: {result}", body(request, &quoter))
+        };
         Some(Line::new(request.sent, Rank::Message(request.id), text))
     };
     requests.iter().enumerate().filter_map(line).collect()

@@ -21,7 +21,8 @@ pub struct ClientRequest<'a> {
     pub invoked: &'a Event,
     /// Whether the operation started with this request.
     pub is_first: bool,
-    /// The request's message, followed by its retries. Empty if the window doesn't have it.
+    /// The request's message, followed by whatever else a custom client sent for it.
+    /// Empty if the window doesn't have it.
     pub attempts: Vec<&'a Message>,
     pub ending: Ending<'a>,
 }
@@ -89,7 +90,7 @@ pub fn of<'a>(history: &'a History, window: &'a MessageWindow) -> Vec<ClientRequ
             if previous.ending.time().is_some_and(|end| end < message.sent) {
                 continue;
             }
-            if has_type(message, previous.name) {
+            if !is_log(window) || has_type(message, previous.name) {
                 previous.attempts.push(message);
                 continue;
             }
@@ -116,6 +117,10 @@ pub fn of<'a>(history: &'a History, window: &'a MessageWindow) -> Vec<ClientRequ
     requests
 }
 
+fn is_log(window: &MessageWindow) -> bool {
+    window.info.workload == WorkloadKind::Kafka
+}
+
 /// The first request of each operation that has one. `messages` are the clients' messages, in the order of sending.
 fn first_requests<'a>(
     history: &'a History,
@@ -127,7 +132,7 @@ fn first_requests<'a>(
         unclaimed.entry((message.sent, message.dest)).or_default().push(message);
     }
 
-    let is_log = window.info.workload == WorkloadKind::Kafka;
+    let is_log = is_log(window);
     let mut requests = vec![];
     for (operation, invoked, completed) in history.pairs() {
         let name =
