@@ -141,8 +141,9 @@ mod tests {
     use crate::options::Options;
     use crate::simulation::{JudgedRun, judge_run};
 
-    /// Always returns the same ID. Each node also panics in the background, and n0 sends a message without a type.
-    struct Clumsy;
+    /// Always returns the same ID, except that n2's handler panics. Each other node panics in the background,
+    /// and n0 sends a message without a type.
+    struct Clumsy(Node);
 
     #[derive(Deserialize)]
     #[serde(tag = "type", rename_all = "snake_case")]
@@ -157,6 +158,9 @@ mod tests {
         fn init(node: Node) -> Self {
             let sender = node.clone();
             node.spawn(async move {
+                if sender.id() == "n2" {
+                    return;
+                }
                 if sender.id() == "n1" {
                     tokio::time::sleep(Duration::from_millis(100)).await;
                     panic!("the earlier panic\n  with a second line");
@@ -165,17 +169,19 @@ mod tests {
                 sender.send("n1", &json!({"value": 1}));
                 panic!("the later panic");
             });
-            Clumsy
+            Clumsy(node)
         }
 
         async fn handle(&self, _request: Request) -> common::Result<Json> {
+            assert!(self.0.id() != "n2", "the handler's panic\nhas two lines");
             Ok(json!({"type": "generate_ok", "id": 1}))
         }
     }
 
     fn failing_run() -> JudgedRun {
-        let scenario = "workload = 'unique-ids'\nnode-count = 2
-            steps = [{ at = 0, node = 'n0', op = 'generate' }, { at = 1, node = 'n1', op = 'generate' }]";
+        let scenario = "workload = 'unique-ids'\nnode-count = 3
+            steps = [{ at = 0, node = 'n0', op = 'generate' }, { at = 0.5, node = 'n2', op = 'generate' },
+                     { at = 1, node = 'n1', op = 'generate' }]";
         let options = Options::of_scenario(ScenarioFile::new("scenario", scenario)).unwrap();
         judge_run(Program::of::<Clumsy>(), &options, 1).unwrap()
     }
@@ -188,8 +194,9 @@ mod tests {
         let summary = run.finished().extra_rows(&story);
         let screen = [story, why, clues, summary].concat();
         let screen = screen.split_whitespace().collect::<Vec<_>>().join(" ");
-        for text in ["the earlier panic", "with a second line", "the later panic", "missing field"]
-        {
+        let panics =
+            ["the earlier panic", "with a second line", "the later panic", "has two lines"];
+        for text in panics.into_iter().chain(["missing field"]) {
             assert_eq!(screen.matches(text).count(), 1, "{text}: {screen}");
         }
     }

@@ -1,23 +1,33 @@
 //! Keeps a panic or a rejection from appearing twice: in a run's story or error, and again in a row below it.
 
+use runner::cluster::failure::panicked;
+
 /// Output that the user has already seen.
 pub(crate) struct ShownText(String);
 
 impl ShownText {
     pub fn new(text: &str) -> ShownText {
-        ShownText(letters_and_digits(text).collect())
+        ShownText(letters_and_digits(text))
     }
 
-    /// Whether the output has the start of `quote`. Wrapping and escaping change only spaces and punctuation, so those
-    /// are ignored.
+    /// Whether the output has the start of `quote`. Wrapping and escaping change only white space and punctuation, so
+    /// those are ignored.
     pub fn has(&self, quote: &str) -> bool {
         /// A longer quote may have been truncated.
         const COMPARED_CHARS: usize = 120;
-        let start: String = letters_and_digits(quote).take(COMPARED_CHARS).collect();
+        let start: String = letters_and_digits(quote).chars().take(COMPARED_CHARS).collect();
         !start.is_empty() && self.0.contains(&start)
+    }
+
+    /// Whether the output has the message of a logged `panic`. A handler's error reply has it without the location.
+    pub fn has_panic(&self, panic: &str) -> bool {
+        let without_location =
+            panicked(panic).map(|(_, at)| panic.replace(&format!(" at {at}"), ""));
+        self.has(panic) || without_location.is_some_and(|reply| self.has(&reply))
     }
 }
 
-fn letters_and_digits(text: &str) -> impl Iterator<Item = char> {
-    text.chars().filter(|character| character.is_alphanumeric())
+fn letters_and_digits(text: &str) -> String {
+    let text = text.replace(r"\n", "").replace(r"\r", "").replace(r"\t", "");
+    text.chars().filter(|character| character.is_alphanumeric()).collect()
 }

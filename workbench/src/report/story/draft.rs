@@ -282,8 +282,8 @@ impl<'a> Source<'a> {
         let unshown = entries
             .extract_if(.., |entry| !self.shows(entry.time()) || entry.time() > end + PIPE_DELAY)
             .count();
-        let (errors, entries): (Vec<_>, Vec<_>) = entries.into_iter().partition(errors::is_error);
-        later.extend(errors::lines(&errors, info, &exact, &position));
+        let (errors, entries): (Vec<_>, Vec<_>) = entries.into_iter().partition(LogEntry::is_error);
+        later.extend(errors::lines(&errors, &lines, info, &exact, &position));
         later.extend(errors::truncation_line(activity));
         later.extend(claims::lines(activity, history.conflict(), &info.nodes, &position));
         later.extend(crash_line(info));

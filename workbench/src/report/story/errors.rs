@@ -14,24 +14,22 @@ use crate::output::repetition::ShownText;
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::run::rejections::Rejection;
 
-pub fn is_error(entry: &LogEntry) -> bool {
-    panicked(&entry.text).is_some() || Rejection::logged(&excerpt(&entry.text)).is_some()
-}
-
-/// A line for each of the `errors`. Repeats are counted.
+/// A line for each of the `errors`. Repeats are counted. `earlier` has the story's other lines.
 pub fn lines(
     errors: &[LogEntry],
+    earlier: &[Line],
     info: &RunInfo,
     rules: &FoldRules,
     position: impl Fn(&Activity) -> (Time, Rank),
 ) -> Vec<Line> {
     let fatal_error = if let RunOutcome::NoVerdict(error) = &info.outcome { error } else { "" };
-    let fatal_error = ShownText::new(fatal_error);
+    let earlier: String = earlier.iter().map(|line| line.text.as_str()).collect();
+    let shown = ShownText::new(&(earlier + fatal_error));
     let line = |LogEntry { activity, text, .. }: &LogEntry| {
         let node = &info.nodes[activity.node];
         let text = match panicked(text) {
-            // The run's error follows its story.
-            Some((task, location)) if fatal_error.has(text) => {
+            // The handler's reply has the message, or else the run's error, which follows the story.
+            Some((task, location)) if shown.has_panic(text) => {
                 excerpt(format!("{node}: {task} panicked at {location}"))
             }
             Some(_) => format!("{node}: {}", cut(text, MAX_MESSAGE_CHARS)),

@@ -6,16 +6,17 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
+use common::excerpt;
 use runner::cluster::failure::panicked;
 use world::compact::{IndexMap, SortCompact};
 use world::names::NodeNames;
 use world::record::activity::{Activity, ActivityKind, append_continuation, is_continuation};
 use world::time::Time;
 
-use super::errors::is_error;
 use super::fold::{FoldRules, Repeats};
 use super::line::{Line, Rank, is_later};
 use super::quote::Quoter;
+use crate::run::rejections::Rejection;
 
 /// How many entries a story has room for, even if it is full.
 const MIN_ENTRIES: usize = 12;
@@ -33,7 +34,7 @@ pub(crate) struct LogEntry<'a> {
 
 /// The nodes' entries, except panics and rejected messages, which have rows of their own.
 pub(crate) fn log_entries(all: &[Activity]) -> Vec<LogEntry<'_>> {
-    all_entries(all).into_iter().filter(|entry| !is_error(entry)).collect()
+    all_entries(all).into_iter().filter(|entry| !entry.is_error()).collect()
 }
 
 pub(super) fn all_entries(all: &[Activity]) -> Vec<LogEntry<'_>> {
@@ -62,6 +63,11 @@ pub(super) fn all_entries(all: &[Activity]) -> Vec<LogEntry<'_>> {
 impl LogEntry<'_> {
     pub fn time(&self) -> Time {
         self.activity.time
+    }
+
+    /// Whether the entry reports a panic or a rejected message.
+    pub(super) fn is_error(&self) -> bool {
+        panicked(&self.text).is_some() || Rejection::logged(&excerpt(&self.text)).is_some()
     }
 
     fn is_continued_by(&self, line: &str, time: Time) -> bool {
