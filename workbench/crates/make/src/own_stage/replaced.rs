@@ -16,9 +16,6 @@ use std::time::{Duration, UNIX_EPOCH};
 use super::new::files;
 use crate::workspace::{WORKLOAD_FILE, Workspace};
 
-/// The library that every stage depends on.
-const COMMON_SOURCES: &str = "common/src";
-
 /// Some editors save a file by writing a new one, and then renaming it. That takes less time than this.
 const MAX_SAVE_TIME: Duration = Duration::from_secs(1);
 
@@ -31,9 +28,8 @@ pub fn touch_replaced_files(workspace: &Workspace) {
     let text = fs::read_to_string(&list).unwrap_or_default();
     let listed_at = written_at(&list);
     let known: BTreeSet<&str> = text.lines().collect();
-    let common = files(&workspace.root().join(COMMON_SOURCES)).unwrap_or_default();
     let mut entries = String::new();
-    for path in sources(workspace).chain(common) {
+    for path in sources(workspace) {
         if let (Some(listed_at), Some(written_at)) = (listed_at, written_at(&path)) {
             let is_known = entry(&path).is_some_and(|entry| known.contains(entry.as_str()));
             let is_older_file = !is_known && written_at < listed_at;

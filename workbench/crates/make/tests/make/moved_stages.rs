@@ -111,13 +111,13 @@ fn a_source_file_that_an_older_one_replaces_becomes_newer_than_the_last_build() 
 
 #[test]
 fn a_restored_backup_becomes_newer_than_what_plain_cargo_has_built_in_between() {
-    for (source, back_up, restore) in [
-        ("first/src/lib.rs", "mv first/src/lib.rs saved", "mv saved first/src/lib.rs"),
-        ("first/src/lib.rs", "mv first saved", "mv saved first"),
-        ("common/src/lib.rs", "cp -p common/src/lib.rs saved", "cp -p saved common/src/lib.rs"),
+    let source = "first/src/lib.rs";
+    for (back_up, restore) in [
+        ("mv first/src/lib.rs saved", "mv saved first/src/lib.rs"),
+        ("mv first saved", "mv saved first"),
+        ("cp -p first/src/lib.rs saved", "cp -p saved first/src/lib.rs"),
     ] {
         let folder = with_two_stages();
-        folder.write("common/src/lib.rs", "");
         let age = format!("touch -t 200001010000 {source} && touch -t 201001010000 built");
         folder.shell(&format!("{age} && make run MODULE=first")).succeeds();
         let newer = format!("make run MODULE=first 2>&- && find {source} -newer built");
