@@ -68,7 +68,7 @@ impl NewStage<'_> {
             return None;
         }
         Some(format!(
-            "\nNot copied: {}.\nTo keep a test, copy its files, and replace {} with {} in their text and names.\n",
+            "\nNot copied: {}.\nTo keep a test, copy its files.\nThen replace {} with {} in their text and names.\n",
             omitted.join(", "),
             crate_name(&original.package),
             crate_name(self.name)
