@@ -83,12 +83,16 @@ impl Diagnosis {
     }
 }
 
-fn has_only_missed_targets(run: &FinishedRun) -> bool {
-    run.results.as_ref().and_then(Results::deciding_finding) == Some(Finding::MISSED_TARGETS)
+fn is_decided_by(run: &FinishedRun, finding: Finding) -> bool {
+    run.results.as_ref().and_then(Results::deciding_finding) == Some(finding)
 }
 
 /// What the `paragraph` that explains a violation says has gone wrong.
 fn statement(run: &FinishedRun, paragraph: &Paragraph) -> String {
+    // The paragraph says that a request has failed, which the challenge may allow.
+    if is_decided_by(run, Finding::MALFORMED_REPLIES) {
+        return first_problem(run);
+    }
     let Some(rejection) = run.history.judgement().and_then(Judgement::rejection) else {
         return paragraph.problem().to_owned();
     };
@@ -107,7 +111,7 @@ fn first_problem(run: &FinishedRun) -> String {
 /// The run's story, unless single events can't explain the failure.
 fn useful_story(run: &FinishedRun) -> Option<String> {
     let is_about_events = match &run.results {
-        Some(_) => is_small(run) || !has_only_missed_targets(run),
+        Some(_) => is_small(run) || !is_decided_by(run, Finding::MISSED_TARGETS),
         None => crash(&run.info).is_some(),
     };
     if !is_about_events || run.info.traffic.all.messages > MAX_MESSAGES {

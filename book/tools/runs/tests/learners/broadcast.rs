@@ -93,7 +93,11 @@ pub fn add(table: &mut Table) {
     table.right("saves, and retries each value", node(&[Tries(usize::MAX), Saves, NoRelay]));
     table.wrong("retries each value, as in 3c", node(&[Tries(usize::MAX)]));
     table.wrong("saves, and gives up after thirty attempts", node(&[Tries(30), Saves, NoRelay]));
-    table.large("saves, and queues at most 100 values", node(&[Queues(200), Saves, Bounded]));
+    table.large("saves, and queues at most 100 values", saving_with_bounded_queues());
+}
+
+pub fn saving_with_bounded_queues() -> Program {
+    twisted::<Broadcast, Twist>(&[Queues(200), Saves, Bounded])
 }
 
 pub fn with_bounded_queues() -> Program {

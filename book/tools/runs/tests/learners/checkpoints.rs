@@ -8,6 +8,7 @@ use book_check::Book;
 use book_runs::mutations;
 use book_runs::servers::{STAGES, named};
 use runner::cluster::tasks::Program;
+use serde_json::Value;
 use workbench::Stage;
 use workbench::checkpoint::{Checkpoint, SEEDS};
 use workbench::options::Options;
@@ -43,6 +44,7 @@ pub fn starting_server(challenge: &str) -> Program {
         "txn-6b" | "txn-6c" => retries_every_few_seconds(),
         "causal-broadcast" => named("broadcast-3c"),
         "broadcast-overload" => broadcast::with_bounded_queues(),
+        "broadcast-restart" => broadcast::saving_with_bounded_queues(),
         "counter" => counter::numbers_its_reads(),
         "paxos" => named("quorum"),
         "backup-sync" | "raft-sessions" => rejects_clients_at_n2(challenge),
@@ -65,12 +67,22 @@ fn rejects_clients_at_n2(challenge: &str) -> Program {
     sabotaged(&named(challenge), Some(saboteur)).0
 }
 
+/// Our stage, except that the values from 100 on never reach a peer, as if a queue were full.
+fn loses_values_after_the_hundredth(challenge: &str) -> Program {
+    named(challenge).filtered(|message, _| {
+        let body: Value = serde_json::from_str(message.body.get()).unwrap();
+        let is_lost = message.src.starts_with('n') && body["message"].as_u64() >= Some(100);
+        (!is_lost).then_some(message)
+    })
+}
+
 /// For each checkpoint but the last, a server that has only the rules so far.
 pub fn partial_servers(challenge: &str) -> Vec<Program> {
     let raft = twisted::<raft::Server, Twist>;
     let registers = twisted::<registers::Server, registers::Twist>;
     match challenge {
         "kafka-5b" | "kafka-5c" => vec![logs::gives_up_after_ten_conflicts()],
+        "causal-broadcast" => vec![loses_values_after_the_hundredth(challenge)],
         "heartbeat" => vec![grows_its_timeout(challenge)],
         "heartbeat-gossip" => vec![
             mutations::named("heartbeat-equal-counter"),
