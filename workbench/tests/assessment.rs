@@ -26,7 +26,7 @@ fn the_sweep_includes_the_races() {
 }
 
 #[test]
-#[should_panic(expected = "mine fails quorum. Checkpoint 1 of 3 (one copy) is not reached.")]
+#[should_panic(expected = "mine fails quorum. Checkpoint 1 of 5 (one copy) is not reached.")]
 fn the_checkpoints_are_built_in() {
     Stage::with_challenge("mine", "quorum").assert_meets_challenge::<echo::Server>();
 }
