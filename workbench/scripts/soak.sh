@@ -13,8 +13,8 @@ cargo_test() { ${CARGO:-cargo} test --no-fail-fast "$@"; }
 measure() { cargo_test "$@" -- --ignored --nocapture --test-threads 1; }
 
 test_with_random_seeds() {
-    seed=$(date +%s)
-    echo "To reproduce a failure, set WORKBENCH_SEED=$seed PROPTEST_RNG_SEED=$seed."
+    seed=${WORKBENCH_SEED:-$(date +%s)}
+    echo "To reproduce a failure, set WORKBENCH_SEED=$seed, and repeat this part."
     WORKBENCH_SEED=$seed PROPTEST_RNG_SEED=$seed ${CARGO:-cargo} test --no-fail-fast \
         --package common --package workbench --package contract-tests --tests
 }

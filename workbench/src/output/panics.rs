@@ -161,7 +161,8 @@ pub(crate) fn not_yet_shown(panics: &[String], shown: &ShownText) -> Vec<String>
     let is_shown = |description: &str| {
         let (_node, rest) = description.split_once(": ").unwrap_or_default();
         let before_log = rest.rsplit_once(" (").filter(|(_, log)| log.contains("in node-logs/"));
-        shown.has_panic(before_log.map_or(rest, |(message, _)| message))
+        let panic = before_log.map_or(rest, |(message, _)| message);
+        shown.has(panic) || shown.has_reply_to(panic)
     };
     panics.iter().filter(|description| !is_shown(description)).cloned().collect()
 }

@@ -19,11 +19,11 @@ impl ShownText {
         !start.is_empty() && self.0.contains(&start)
     }
 
-    /// Whether the output has the message of a logged `panic`. A handler's error reply has it without the location.
-    pub fn has_panic(&self, panic: &str) -> bool {
-        let without_location =
-            panicked(panic).map(|(_, at)| panic.replace(&format!(" at {at}"), ""));
-        self.has(panic) || without_location.is_some_and(|reply| self.has(&reply))
+    /// Whether the output has the whole message of a logged `panic`, as the handler's error reply quotes it.
+    pub fn has_reply_to(&self, panic: &str) -> bool {
+        let Some((_, location)) = panicked(panic) else { return false };
+        let reply = panic.replace(&format!(" at {location}"), "");
+        self.0.contains(&letters_and_digits(&reply))
     }
 }
 

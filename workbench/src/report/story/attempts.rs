@@ -32,18 +32,19 @@ pub fn lines(window: &MessageWindow, operation: &str, request: &ClientRequest) -
         let reply = messages.iter().find(|it| field(it, "in_reply_to") == field(request, "msg_id"));
         let next = requests.get(index + 1).map_or(end, |next| next.sent);
         let node = window.info.nodes.of_endpoint(request.dest);
+        let asked = body(request, &quoter);
         let result = match reply.map(|reply| (body(reply, &quoter), reply.sent)) {
             None => "no reply in time".to_owned(),
             Some((reply, at)) if at > next => format!("{reply}, too late, at {at}"),
-            Some((reply, _)) if !is_repetition(request) => reply,
-            Some((reply, _)) if seen.insert((request.dest, reply.clone())) => reply,
+            Some((reply, _)) if seen.insert((request.dest, asked.clone(), reply.clone())) => reply,
             Some((reply, _)) if index + 1 == requests.len() => reply,
             Some(_) => return None,
         };
         let text = if is_repetition(request) {
-            format!("attempt {} of {operation} at {node}: {result}", index + 1)
+            let number = requests[..=index].iter().filter(|request| is_repetition(request)).count();
+            format!("attempt {number} of {operation} at {node}: {result}")
         } else {
-            format!("{} at {node}, as part of {operation}: {result}", body(request, &quoter))
+            format!("{asked} at {node}, as part of {operation}: {result}")
         };
         Some(Line::new(request.sent, Rank::Message(request.id), text))
     };

@@ -283,7 +283,7 @@ impl<'a> Source<'a> {
             .extract_if(.., |entry| !self.shows(entry.time()) || entry.time() > end + PIPE_DELAY)
             .count();
         let (errors, entries): (Vec<_>, Vec<_>) = entries.into_iter().partition(LogEntry::is_error);
-        later.extend(errors::lines(&errors, &lines, info, &exact, &position));
+        later.extend(errors::lines(&errors, &mut lines, info, &exact, &position));
         later.extend(errors::truncation_line(activity));
         later.extend(claims::lines(activity, history.conflict(), &info.nodes, &position));
         later.extend(crash_line(info));

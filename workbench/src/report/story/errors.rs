@@ -7,7 +7,7 @@ use world::text::cut;
 use world::time::Time;
 
 use super::fold::FoldRules;
-use super::line::{Line, Rank};
+use super::line::{Importance, Line, Rank};
 use super::logs::LogEntry;
 use crate::output::panics::MAX_MESSAGE_CHARS;
 use crate::output::repetition::ShownText;
@@ -17,19 +17,18 @@ use crate::run::rejections::Rejection;
 /// A line for each of the `errors`. Repeats are counted. `earlier` has the story's other lines.
 pub fn lines(
     errors: &[LogEntry],
-    earlier: &[Line],
+    earlier: &mut [Line],
     info: &RunInfo,
     rules: &FoldRules,
     position: impl Fn(&Activity) -> (Time, Rank),
 ) -> Vec<Line> {
     let fatal_error = if let RunOutcome::NoVerdict(error) = &info.outcome { error } else { "" };
-    let earlier: String = earlier.iter().map(|line| line.text.as_str()).collect();
-    let shown = ShownText::new(&(earlier + fatal_error));
+    let fatal_error = ShownText::new(fatal_error);
     let line = |LogEntry { activity, text, .. }: &LogEntry| {
         let node = &info.nodes[activity.node];
         let text = match panicked(text) {
-            // The handler's reply has the message, or else the run's error, which follows the story.
-            Some((task, location)) if shown.has_panic(text) => {
+            // The run's error follows its story.
+            Some((task, location)) if fatal_error.has(text) || keep_reply_to(text, earlier) => {
                 excerpt(format!("{node}: {task} panicked at {location}"))
             }
             Some(_) => format!("{node}: {}", cut(text, MAX_MESSAGE_CHARS)),
@@ -39,6 +38,16 @@ pub fn lines(
         Some(Line::notable(time, rank, text))
     };
     Line::counted(errors.iter().filter_map(line).collect(), rules)
+}
+
+/// Whether one of the `lines` has an error reply that quotes `panic`. That line must then survive abridging.
+fn keep_reply_to(panic: &str, lines: &mut [Line]) -> bool {
+    let mut replies = lines.iter_mut().filter(|line| line.text.contains("panicked"));
+    let Some(reply) = replies.find(|line| ShownText::new(&line.text).has_reply_to(panic)) else {
+        return false;
+    };
+    reply.importance = reply.importance.max(Importance::Notable);
+    true
 }
 
 /// The line that says from when on errors may be missing, if the `activity` is incomplete.
