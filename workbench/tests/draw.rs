@@ -9,7 +9,6 @@ use workbench::Stage;
 use workbench::challenge::{challenges_file, flags_with_draw};
 use workbench::options::{Drawing, Options};
 use workbench::simulation::judge_run;
-use world::plan::scenario::ScenarioFile;
 use world::record::journal::Fate;
 use world::time::Time;
 

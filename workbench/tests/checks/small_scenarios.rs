@@ -10,7 +10,6 @@ use workbench::shrink::{FailureKind, shrink};
 use workbench::simulation::{JudgedRun, judge_run};
 use world::checker::Verdict::{Invalid, Unknown, Valid};
 use world::checker::{Availability, Finding};
-use world::plan::scenario::ScenarioFile;
 use world::record::history::{Failure, Value};
 use world::record::outages::Verb;
 use world::time::Time;

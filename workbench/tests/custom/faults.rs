@@ -7,7 +7,6 @@ use workbench::options::Options;
 use workbench::output::tally::Tally;
 use workbench::sweep::judge_seed;
 use workbench::{Finding, Stage, Verdict};
-use world::plan::scenario::ScenarioFile;
 
 use super::{Counter, run};
 use crate::support::scenario_options;

@@ -1,22 +1,14 @@
 //! What a node did while a request failed.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
-use runner::cluster::tasks::Program;
+use common::{Error, ErrorCode, Handler, Node, Result};
 use serde_json::{Value as Json, json};
-use tokio::time::{Instant, sleep};
-use workbench::options::Options;
-use workbench::shrink::story;
-use workbench::simulation::{JudgedRun, judge_run};
-use workbench::sweep::judge_seed;
-use world::checker::Verdict;
-use world::plan::scenario::ScenarioFile;
+use tokio::time::Instant;
 
 use super::explanation;
+use crate::support::assert_contains;
 use crate::support::servers::NeedsAll;
-use crate::support::{assert_contains, run_scenario, scenario_options, story_of};
 
 #[test]
 fn the_messages_behind_a_failed_request_are_listed_with_their_receivers() {

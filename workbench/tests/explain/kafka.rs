@@ -1,21 +1,16 @@
 //! A consumer's requests, in explanations and stories.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
 use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
-use tokio::time::{Instant, sleep};
-use workbench::options::Options;
-use workbench::shrink::story;
-use workbench::simulation::{JudgedRun, judge_run};
+use tokio::time::sleep;
+use workbench::simulation::JudgedRun;
 use workbench::sweep::judge_seed;
 use world::checker::Verdict;
-use world::plan::scenario::ScenarioFile;
 
 use super::explanation;
-use crate::support::servers::NeedsAll;
 use crate::support::{assert_contains, run_scenario, scenario_options, story_of};
 
 const CORRECT: u8 = 0;

@@ -3,20 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
-use runner::cluster::tasks::Program;
+use common::{Handler, Mutex, Node, Result};
 use serde_json::{Value as Json, json};
-use tokio::time::{Instant, sleep};
-use workbench::options::Options;
-use workbench::shrink::story;
-use workbench::simulation::{JudgedRun, judge_run};
-use workbench::sweep::judge_seed;
-use world::checker::Verdict;
-use world::plan::scenario::ScenarioFile;
+use tokio::time::sleep;
 
 use super::explanation;
-use crate::support::servers::NeedsAll;
-use crate::support::{assert_contains, run_scenario, scenario_options, story_of};
+use crate::support::assert_contains;
 
 /// Sends each write to n1 `COPIES` times, two seconds apart, but ignores the writes that it receives.
 struct Replica<const COPIES: usize> {

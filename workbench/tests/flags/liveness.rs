@@ -8,11 +8,9 @@ use known_bad::registers::KeysInMemory;
 use known_bad::transactions::one_node::{OneNode, Serial};
 use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
-use workbench::options::Options;
 use workbench::shrink::{FailureKind, Shrunk, shrink};
 use world::checker::{Finding, Verdict};
 use world::plan::liveness::LivenessCheck;
-use world::plan::scenario::ScenarioFile;
 use world::record::liveness::probes;
 use world::time::Time;
 

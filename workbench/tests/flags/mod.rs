@@ -17,7 +17,6 @@ use common::Handler;
 use runner::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::simulation::{JudgedRun, judge_run};
-use world::plan::scenario::ScenarioFile;
 
 #[track_caller]
 fn run<H: Handler>(flags: &str, seed: u64) -> JudgedRun {

@@ -1,8 +1,6 @@
 //! `--no-cas`: `lin-kv` with only reads and writes, in which reads of a missing key are checked too.
 
-use workbench::options::Options;
 use world::checker::Verdict;
-use world::plan::scenario::ScenarioFile;
 
 use super::{explanation, findings, rejection, run};
 use crate::support::servers::{ReadsNull, WithoutCas};

@@ -7,9 +7,7 @@ use runner::cluster::tasks::Program;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 use workbench::Verdict;
-use workbench::options::Options;
 use workbench::simulation::{JudgedRun, judge_run};
-use world::plan::scenario::ScenarioFile;
 
 use super::{run, server};
 use crate::support::scenario_options;

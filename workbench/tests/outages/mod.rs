@@ -6,9 +6,7 @@ mod stories;
 mod verdicts;
 
 use runner::cluster::tasks::Program;
-use workbench::options::Options;
 use workbench::simulation::{JudgedRun, judge_run};
-use world::plan::scenario::ScenarioFile;
 
 use crate::support::scenario_options;
 

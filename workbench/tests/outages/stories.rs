@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use tokio::time::sleep;
 use workbench::options::Options;
 use workbench::output::tally::Tally;
-use workbench::shrink::{Shrunk, shrink, story};
+use workbench::shrink::{Shrunk, shrink};
 use workbench::simulation::{JudgedRun, judge_run, simulate_run};
 use workbench::sweep::judge_seed;
 use world::record::journal::Journal;

@@ -8,13 +8,11 @@ use broadcast_3b::Server;
 use insta::assert_snapshot;
 use runner::cluster::tasks::Program;
 use serde_json::{Map, Value as Json};
-use workbench::options::Options;
 use workbench::report::message_window::{MessageWindow, Window};
 use workbench::report::replay::trace::trace;
 use workbench::simulation::{JudgedRun, judge_run};
 use workbench::store::Store;
 use world::names::NodeNames;
-use world::plan::scenario::ScenarioFile;
 use world::record::journal::Fate;
 use world::time::Time;
 

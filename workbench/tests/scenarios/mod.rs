@@ -12,9 +12,8 @@ use known_bad::broadcast::{Flaw, Flawless, Server};
 use runner::cluster::tasks::Program;
 use workbench::Stage;
 use workbench::options::Options;
-use workbench::simulation::{JudgedRun, judge_run};
+use workbench::simulation::judge_run;
 use world::checker::Verdict;
-use world::plan::scenario::ScenarioFile;
 use world::time::Time;
 
 use crate::support::run_scenario;

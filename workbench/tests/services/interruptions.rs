@@ -6,10 +6,8 @@ use common::{Handler, Node, Result};
 use runner::cluster::tasks::Program;
 use serde_json::{Value, json};
 use tokio::time::sleep;
-use workbench::options::Options;
 use workbench::shrink::{Shrunk, shrink};
 use workbench::simulation::judge_run;
-use world::plan::scenario::ScenarioFile;
 
 use super::ids::ask;
 use crate::support::scenario_options;

@@ -2,26 +2,17 @@
 
 use std::time::Duration;
 
-use serde_json::{Value as Json, json};
+use serde_json::json;
 use workbench::output::seed_outcome::{PartitionOutcome, SeedOutcome};
-use workbench::output::summary::{outage_entry, summary};
 use workbench::output::tally::Tally;
-use world::checker::{Availability, Finding, Verdict};
-use world::clock::ClockError;
+use world::checker::Verdict;
 use world::network::partition::PartitionShape;
-use world::record::history::{Failure, Value};
-use world::record::outages::{self, Verb};
-use world::record::{clocks, liveness};
+use world::record::liveness;
 use world::time::Time;
-use world::workload::WorkloadKind::{
-    self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, TxnListAppend, TxnRwRegister, UniqueIds,
-};
-use world::workload::lin_kv::LinKvResults;
-use world::workload::{DuplicatedId, Explanation};
+use world::workload::WorkloadKind::{Broadcast, GSet};
 
-use super::{ROUNDED, explain, next, nouns, printed, printed_with, restart, then, transaction};
-use crate::checks::counter::final_read;
-use crate::checks::run::{Run, nemesis, nodes};
+use super::{printed, printed_with, restart};
+use crate::checks::run::Run;
 use crate::support::{assert_contains, unwrapped};
 
 #[test]

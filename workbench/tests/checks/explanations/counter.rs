@@ -1,28 +1,12 @@
 //! The outages and nodes that a counter's explanation names. `wrong_sums.rs` tests its arithmetic.
 
-use std::time::Duration;
+use serde_json::json;
+use world::workload::WorkloadKind::GCounter;
 
-use serde_json::{Value as Json, json};
-use workbench::output::seed_outcome::{PartitionOutcome, SeedOutcome};
-use workbench::output::summary::{outage_entry, summary};
-use workbench::output::tally::Tally;
-use world::checker::{Availability, Finding, Verdict};
-use world::clock::ClockError;
-use world::network::partition::PartitionShape;
-use world::record::history::{Failure, Value};
-use world::record::outages::{self, Verb};
-use world::record::{clocks, liveness};
-use world::time::Time;
-use world::workload::WorkloadKind::{
-    self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, TxnListAppend, TxnRwRegister, UniqueIds,
-};
-use world::workload::lin_kv::LinKvResults;
-use world::workload::{DuplicatedId, Explanation};
-
-use super::{ROUNDED, explain, next, nouns, printed, printed_with, restart, then, transaction};
+use super::{printed, restart};
 use crate::checks::counter::final_read;
-use crate::checks::run::{Run, nemesis, nodes};
-use crate::support::{assert_contains, unwrapped};
+use crate::checks::run::Run;
+use crate::support::assert_contains;
 
 #[test]
 fn an_unreplicated_add_is_explained_by_the_kill_of_its_node() {

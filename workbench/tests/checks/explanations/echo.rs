@@ -1,28 +1,10 @@
 //! The explanations of wrong echoes.
 
-use std::time::Duration;
+use serde_json::json;
+use world::workload::WorkloadKind::Echo;
 
-use serde_json::{Value as Json, json};
-use workbench::output::seed_outcome::{PartitionOutcome, SeedOutcome};
-use workbench::output::summary::{outage_entry, summary};
-use workbench::output::tally::Tally;
-use world::checker::{Availability, Finding, Verdict};
-use world::clock::ClockError;
-use world::network::partition::PartitionShape;
-use world::record::history::{Failure, Value};
-use world::record::outages::{self, Verb};
-use world::record::{clocks, liveness};
-use world::time::Time;
-use world::workload::WorkloadKind::{
-    self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, TxnListAppend, TxnRwRegister, UniqueIds,
-};
-use world::workload::lin_kv::LinKvResults;
-use world::workload::{DuplicatedId, Explanation};
-
-use super::{ROUNDED, explain, next, nouns, printed, printed_with, restart, then, transaction};
-use crate::checks::counter::final_read;
-use crate::checks::run::{Run, nemesis, nodes};
-use crate::support::{assert_contains, unwrapped};
+use super::{ROUNDED, printed};
+use crate::checks::run::Run;
 
 #[test]
 fn a_rounded_echo_gets_a_hint() {

@@ -1,27 +1,14 @@
 //! The explanations of failed requests, which are the same in every workload.
 
-use std::time::Duration;
-
-use serde_json::{Value as Json, json};
-use workbench::output::seed_outcome::{PartitionOutcome, SeedOutcome};
-use workbench::output::summary::{outage_entry, summary};
-use workbench::output::tally::Tally;
-use world::checker::{Availability, Finding, Verdict};
-use world::clock::ClockError;
-use world::network::partition::PartitionShape;
+use serde_json::json;
+use workbench::output::summary::outage_entry;
+use world::checker::Availability;
 use world::record::history::{Failure, Value};
 use world::record::outages::{self, Verb};
-use world::record::{clocks, liveness};
-use world::time::Time;
-use world::workload::WorkloadKind::{
-    self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, TxnListAppend, TxnRwRegister, UniqueIds,
-};
-use world::workload::lin_kv::LinKvResults;
-use world::workload::{DuplicatedId, Explanation};
+use world::workload::WorkloadKind::UniqueIds;
 
-use super::{ROUNDED, explain, next, nouns, printed, printed_with, restart, then, transaction};
-use crate::checks::counter::final_read;
-use crate::checks::run::{Run, nemesis, nodes};
+use super::{printed, printed_with};
+use crate::checks::run::{Run, nemesis};
 use crate::support::{assert_contains, unwrapped};
 
 /// n0 is killed and never restarted. A request to n0 times out, and then a request to n1.

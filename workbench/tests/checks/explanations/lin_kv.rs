@@ -1,28 +1,15 @@
 //! The explanations of keys that aren't linearizable, and of false errors.
 
-use std::time::Duration;
-
 use serde_json::{Value as Json, json};
-use workbench::output::seed_outcome::{PartitionOutcome, SeedOutcome};
-use workbench::output::summary::{outage_entry, summary};
-use workbench::output::tally::Tally;
-use world::checker::{Availability, Finding, Verdict};
-use world::clock::ClockError;
-use world::network::partition::PartitionShape;
-use world::record::history::{Failure, Value};
-use world::record::outages::{self, Verb};
-use world::record::{clocks, liveness};
-use world::time::Time;
-use world::workload::WorkloadKind::{
-    self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, TxnListAppend, TxnRwRegister, UniqueIds,
-};
+use world::checker::{Finding, Verdict};
+use world::record::history::Failure;
+use world::record::outages::Verb;
+use world::workload::WorkloadKind::LinKv;
 use world::workload::lin_kv::LinKvResults;
-use world::workload::{DuplicatedId, Explanation};
 
-use super::{ROUNDED, explain, next, nouns, printed, printed_with, restart, then, transaction};
-use crate::checks::counter::final_read;
-use crate::checks::run::{Run, nemesis, nodes};
-use crate::support::{assert_contains, unwrapped};
+use super::{next, printed, then};
+use crate::checks::run::{Run, nemesis};
+use crate::support::assert_contains;
 
 fn write(run: &mut Run, value: i64) {
     then(run, 0, "write", json!([0, value]), json!([0, value]));

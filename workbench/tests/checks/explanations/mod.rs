@@ -11,28 +11,14 @@ mod lin_kv;
 mod omissions;
 mod transactions;
 
-use std::time::Duration;
+use serde_json::Value as Json;
+use workbench::output::summary::summary;
+use world::record::outages::Verb;
+use world::workload::Explanation;
+use world::workload::WorkloadKind::{self};
 
-use serde_json::{Value as Json, json};
-use workbench::output::seed_outcome::{PartitionOutcome, SeedOutcome};
-use workbench::output::summary::{outage_entry, summary};
-use workbench::output::tally::Tally;
-use world::checker::{Availability, Finding, Verdict};
-use world::clock::ClockError;
-use world::network::partition::PartitionShape;
-use world::record::history::{Failure, Value};
-use world::record::outages::{self, Verb};
-use world::record::{clocks, liveness};
-use world::time::Time;
-use world::workload::WorkloadKind::{
-    self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, TxnListAppend, TxnRwRegister, UniqueIds,
-};
-use world::workload::lin_kv::LinKvResults;
-use world::workload::{DuplicatedId, Explanation};
-
-use crate::checks::counter::final_read;
 use crate::checks::run::{Run, nemesis, nodes};
-use crate::support::{assert_contains, unwrapped};
+use crate::support::unwrapped;
 
 /// 1790000000123456789 after a conversion to a float.
 const ROUNDED: i64 = 1_790_000_000_123_456_800;

@@ -1,28 +1,11 @@
 //! What an explanation keeps when there is too much to show, in any workload.
 
-use std::time::Duration;
-
 use serde_json::{Value as Json, json};
-use workbench::output::seed_outcome::{PartitionOutcome, SeedOutcome};
-use workbench::output::summary::{outage_entry, summary};
-use workbench::output::tally::Tally;
-use world::checker::{Availability, Finding, Verdict};
-use world::clock::ClockError;
-use world::network::partition::PartitionShape;
-use world::record::history::{Failure, Value};
-use world::record::outages::{self, Verb};
-use world::record::{clocks, liveness};
-use world::time::Time;
-use world::workload::WorkloadKind::{
-    self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, TxnListAppend, TxnRwRegister, UniqueIds,
-};
-use world::workload::lin_kv::LinKvResults;
-use world::workload::{DuplicatedId, Explanation};
+use world::workload::WorkloadKind::{Broadcast, Echo, TxnListAppend, TxnRwRegister, UniqueIds};
 
-use super::{ROUNDED, explain, next, nouns, printed, printed_with, restart, then, transaction};
-use crate::checks::counter::final_read;
-use crate::checks::run::{Run, nemesis, nodes};
-use crate::support::{assert_contains, unwrapped};
+use super::{nouns, printed, then, transaction};
+use crate::checks::run::Run;
+use crate::support::assert_contains;
 
 #[test]
 fn a_thousand_violations_of_one_kind_do_not_crowd_out_another() {

@@ -1,28 +1,14 @@
 //! The explanations of transactions' anomalies.
 
-use std::time::Duration;
-
 use serde_json::{Value as Json, json};
-use workbench::output::seed_outcome::{PartitionOutcome, SeedOutcome};
-use workbench::output::summary::{outage_entry, summary};
-use workbench::output::tally::Tally;
 use world::checker::{Availability, Finding, Verdict};
-use world::clock::ClockError;
-use world::network::partition::PartitionShape;
 use world::record::history::{Failure, Value};
-use world::record::outages::{self, Verb};
-use world::record::{clocks, liveness};
 use world::time::Time;
-use world::workload::WorkloadKind::{
-    self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, TxnListAppend, TxnRwRegister, UniqueIds,
-};
-use world::workload::lin_kv::LinKvResults;
-use world::workload::{DuplicatedId, Explanation};
+use world::workload::WorkloadKind::{TxnListAppend, TxnRwRegister};
 
-use super::{ROUNDED, explain, next, nouns, printed, printed_with, restart, then, transaction};
-use crate::checks::counter::final_read;
-use crate::checks::run::{Run, nemesis, nodes};
-use crate::support::{assert_contains, unwrapped};
+use super::{nouns, printed, then, transaction};
+use crate::checks::run::{Run, nodes};
+use crate::support::assert_contains;
 
 /// Reads key 5 at every node, after a write of 1 that got no reply. n0 returns `first`, and the other nodes return 1.
 fn final_reads_after_a_timeout(first: Option<Json>) -> String {
