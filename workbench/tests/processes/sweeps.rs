@@ -352,7 +352,10 @@ fn the_printed_shrink_command_keeps_the_limit_on_jobs_and_the_nodes_last_words()
         esac; done"#;
     let sweep = scripted("sweep", script).flags(SHORT).flags("-w unique-ids --seeds 1 --jobs 1");
     let finished = ends(sweep.run(), Some(255), &["Smallest 1 operation and 2 nodes"]);
-    let (_, shrink) = finished.stderr.split_once("To shrink seed 1: ").expect("a command");
+    // On a busy machine, the sweep's search reaches its deadline, and the advice is to continue it.
+    let labels = ["To shrink seed 1: ", "To shrink it further: "];
+    let advice = labels.iter().find_map(|label| finished.stderr.split_once(label));
+    let (_, shrink) = advice.unwrap_or_else(|| panic!("no command in:\n{}", finished.stderr));
     assert!(shrink.contains(" shrink --jobs 1 "), "{shrink}");
     let mut shell = command::isolated("sh");
     shell.args(["-c", shrink]).env("OUT", finished.folder.path());
