@@ -17,7 +17,7 @@ use world::plan::scenario::ScenarioFile;
 use super::design::twisted;
 use super::detectors::{gives_up_on_peers, grows_its_timeout};
 use super::raft::Twist::{self, *};
-use super::registers::Twist::{Abd, HalfSuffices, Paxos};
+use super::registers::Twist::{Abd, HalfSuffices, IgnoresOwnPromise, Paxos};
 use super::saboteurs::{Act, Saboteur, When, sabotaged};
 use super::transactions::retries_every_few_seconds;
 use super::{
@@ -107,7 +107,7 @@ pub fn partial_servers(challenge: &str) -> Vec<Program> {
         "paxos" => vec![
             mutations::named("paxos-no-promise"),
             mutations::named("paxos-no-save"),
-            rejects_clients_at_n2(challenge),
+            registers(&[Paxos, IgnoresOwnPromise]),
             registers(&[Paxos, HalfSuffices]),
         ],
         "raft-election" => vec![

@@ -28,6 +28,8 @@ pub enum Twist {
     ReusesBallots,
     /// A rejected proposer never learns the higher ballot that beat it.
     IgnoresRejections,
+    /// A proposer learns of a higher ballot only from a rejection, although its own acceptor has promised it.
+    IgnoresOwnPromise,
     /// A proposer starts again if no peer has acknowledged its value, although its requests may still arrive.
     RetriesUnacknowledged,
     /// A node stores a value even if it has a later one.
@@ -184,7 +186,8 @@ impl Server {
     /// A version that this node has never used, with a counter above `seen` and above the promises of its peers.
     fn next_version(&self, key: u64, seen: u64) -> Result<Version> {
         let mut state = self.state.lock();
-        let promised = state.registers.get(&key).map(|register| register.promised);
+        let register = state.registers.get(&key).filter(|_| !self.twists.has(IgnoresOwnPromise));
+        let promised = register.map(|register| register.promised);
         let promised = promised.filter(|(_, node)| *node != number(&self.node)).unwrap_or_default();
         let counter = state.counters.entry(key).or_default();
         *counter = seen.max(promised.0).max(*counter) + 1;
