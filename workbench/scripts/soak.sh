@@ -6,11 +6,13 @@
 # CARGO and MAKE are split into words on purpose, as in CARGO="cargo +nightly".
 # shellcheck disable=SC2086
 set -u
-all_parts='random-seeds processes contract explanations verdicts learners pages omitted-rules unsafe-omissions library course sweep'
+all_parts='random-seeds processes contract explanations verdicts correct-designs saboteurs learners pages
+    omitted-rules unsafe-omissions library course sweep'
 
 cargo_test() { ${CARGO:-cargo} test --no-fail-fast "$@"; }
-# Some of these tests print a table of processor times, so they run one at a time.
-measure() { cargo_test "$@" -- --ignored --nocapture --test-threads 1; }
+slow_learners() { cargo_test --package book-runs --test learners -- --ignored "$@"; }
+# Some tests print a table of processor times, so they must not overlap.
+one_at_a_time='--nocapture --test-threads 1'
 
 test_with_random_seeds() {
     seed=${WORKBENCH_SEED:-$(date +%s)}
@@ -31,10 +33,12 @@ run_part() {
     random-seeds) test_with_random_seeds ;;
     processes) cargo_test --package workbench --package contract-tests --test processes -- --ignored ;;
     contract) cargo_test --package workbench --package contract-tests --test contract -- --ignored ;;
-    explanations) measure --package workbench --lib --test all ;;
+    explanations) cargo_test --package workbench --lib --test all -- --ignored $one_at_a_time ;;
     verdicts) cargo_test --package verdict-tests --package workbench-make --tests -- --ignored ;;
-    learners) measure --package book-runs --test learners ;;
-    pages) measure --package book-runs --test pages ;;
+    correct-designs) slow_learners thousand_seeds ;;
+    saboteurs) slow_learners saboteurs:: ;;
+    learners) slow_learners --skip thousand_seeds --skip saboteurs:: $one_at_a_time ;;
+    pages) cargo_test --package book-runs --test pages -- --ignored ;;
     omitted-rules) ${CARGO:-cargo} run --package book-runs --example omitted_rules ;;
     unsafe-omissions) ${CARGO:-cargo} run --package book-runs --example unsafe_omissions ;;
     library) cargo_test --manifest-path book/library/Cargo.toml ;;
@@ -45,7 +49,7 @@ run_part() {
 
 for part; do
     printf '%s\n' $all_parts | grep -qFx -e "$part" ||
-        { echo "error: there is no part \`$part\`. The parts are: $all_parts" >&2 && exit 2; }
+        { echo "error: there is no part \`$part\`. The parts are:" $all_parts >&2 && exit 2; }
 done
 
 status=0 summary=''
