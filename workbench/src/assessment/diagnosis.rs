@@ -146,13 +146,14 @@ mod tests {
     use crate::simulation::{JudgedRun, judge_run};
 
     /// Always returns the same ID, except that n2's handler panics. Each other node panics in the background,
-    /// and n0 sends a message without a type.
+    /// and n0 sends a message without a type. n1 also panics when n2 greets it.
     struct Clumsy(Node);
 
     #[derive(Deserialize)]
     #[serde(tag = "type", rename_all = "snake_case")]
     enum Request {
         Generate,
+        Greet,
     }
 
     impl Handler for Clumsy {
@@ -163,6 +164,9 @@ mod tests {
             let sender = node.clone();
             node.spawn(async move {
                 if sender.id() == "n2" {
+                    tokio::time::sleep(Duration::from_millis(300)).await;
+                    let (greeting, timeout) = (json!({"type": "greet"}), Duration::from_secs(1));
+                    let _ = sender.rpc::<Json>("n1", &greeting, timeout).await;
                     return;
                 }
                 if sender.id() == "n1" {
@@ -176,7 +180,8 @@ mod tests {
             Clumsy(node)
         }
 
-        async fn handle(&self, _request: Request) -> common::Result<Json> {
+        async fn handle(&self, request: Request) -> common::Result<Json> {
+            assert!(matches!(request, Request::Generate), "a peer's request");
             assert!(self.0.id() != "n2", "the handler's panic\nhas two lines");
             Ok(json!({"type": "generate_ok", "id": 1}))
         }
@@ -200,7 +205,7 @@ mod tests {
         let screen = screen.split_whitespace().collect::<Vec<_>>().join(" ");
         let panics =
             ["the earlier panic", "with a second line", "the later panic", "has two lines"];
-        for text in panics.into_iter().chain(["missing field"]) {
+        for text in panics.into_iter().chain(["a peer's request", "missing field"]) {
             assert_eq!(screen.matches(text).count(), 1, "{text}: {screen}");
         }
     }

@@ -42,10 +42,10 @@ pub fn lines(
 
 /// Whether one of the `lines` has an error reply that quotes `panic`. That line must then survive abridging.
 fn keep_reply_to(panic: &str, lines: &mut [Line]) -> bool {
-    let mut replies = lines.iter_mut().filter(|line| line.text.contains("panicked"));
-    let Some(reply) = replies.find(|line| ShownText::new(&line.text).has_reply_to(panic)) else {
-        return false;
-    };
+    let quotes = |row: &String| row.contains("panicked") && ShownText::new(row).has_reply_to(panic);
+    // A client's reply is part of its line, and a peer's is among the details.
+    let reply = lines.iter_mut().find(|line| quotes(&line.text) || line.details.iter().any(quotes));
+    let Some(reply) = reply else { return false };
     reply.importance = reply.importance.max(Importance::Notable);
     true
 }
