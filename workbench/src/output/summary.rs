@@ -258,7 +258,7 @@ impl Summary {
         if verdict == Verdict::Valid
             && matches!(demanded, Some(Availability::Fraction(least)) if ok_fraction < least)
         {
-            self.line("", "in this scenario, a correct server may fail the others too");
+            self.line("", "in this scenario, a correct server may also fail the other operations");
         }
     }
 

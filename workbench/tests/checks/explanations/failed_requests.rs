@@ -5,7 +5,7 @@ use workbench::output::summary::outage_entry;
 use world::checker::Availability;
 use world::record::history::{Failure, Value};
 use world::record::outages::{self, Verb};
-use world::workload::WorkloadKind::UniqueIds;
+use world::workload::WorkloadKind::{LinKv, UniqueIds};
 
 use super::{printed, printed_with};
 use crate::checks::run::{Run, nemesis};
@@ -33,6 +33,21 @@ fn the_first_unexcused_failure_is_explained() {
     assert_contains(&printed(&run, UniqueIds), "killed at 0.500 s not shown: 1 later failure");
     run.targets.excuse_outages = true;
     assert_contains(&printed(&run, UniqueIds), "request to n1 failed generate was sent at 2.000 s");
+}
+
+#[test]
+fn an_error_that_may_be_correct_is_explained_only_if_nothing_else_has_failed() {
+    let mut run = Run::new();
+    run.availability = Some(Availability::Total);
+    let write = run.invoke_json(0, 0, "write", json!([0, 1]));
+    run.ok(1, write, json!([0, 1]));
+    let cas = run.invoke_json(1_000, 0, "cas", json!([0, [2, 3]]));
+    run.fail(1_001, cas, Failure::Reply { code: 22.into(), text: String::new() });
+    assert_contains(&printed(&run, LinKv), "request to n0 failed cas");
+
+    let read = run.invoke_json(2_000, 1, "read", json!([1, null]));
+    run.fail(2_001, read, Failure::Reply { code: 22.into(), text: String::new() });
+    assert_contains(&printed(&run, LinKv), "request to n1 failed read");
 }
 
 #[test]

@@ -9,6 +9,7 @@ use super::failures;
 use super::silence::Silence;
 use crate::checker::unreachable::{FailedOperation, failed_operations};
 use crate::checker::{Finding, Verdict, targets};
+use crate::error_code::ErrorCode;
 use crate::names::NodeNames;
 use crate::record::classification::{Purpose, operations_for};
 use crate::record::history::{Failure, History, Process};
@@ -58,8 +59,11 @@ impl FailureReasons {
 
         // Requests to nodes that were down or paused can far outnumber the failures that matter.
         let excuses_outages = results.stats.unreachable.is_excused;
-        let unexcused: Vec<_> =
+        let mut unexcused: Vec<_> =
             failed.iter().filter(|failed| !(excuses_outages && failed.is_unreachable)).collect();
+        if !unexcused.iter().all(|failed| may_be_correct(failed)) {
+            unexcused.retain(|failed| !may_be_correct(failed));
+        }
         let is_explained = first_index(&unexcused) == first_index(&explained_finals);
         if has_too_many_failures(results) && !is_explained {
             journal.rewind()?;
@@ -142,6 +146,15 @@ fn last_phases(history: &History, has_violation: bool) -> &'static [Purpose] {
     } else {
         &[Purpose::Final, Purpose::ServingProbe]
     }
+}
+
+/// Whether the error may be the correct answer to its request. Any other failure is then a better example.
+fn may_be_correct(failed: &FailedOperation) -> bool {
+    matches!(
+        (failed.invoked.f, failed.failure.code()),
+        ("read" | "cas", Some(ErrorCode::KeyDoesNotExist))
+            | ("cas", Some(ErrorCode::PreconditionFailed))
+    )
 }
 
 fn first_index(failures: &[&FailedOperation]) -> Option<usize> {
