@@ -18,13 +18,12 @@ use super::{Is, commit, consensus, electives, races, solutions, sweep};
 /// A wrong server and its description.
 type Named = (String, Program);
 
-fn unfinished_servers(challenge: &str) -> Vec<Named> {
-    let partial = partial_servers(challenge);
-    let servers = [starting_server(challenge)].into_iter().chain(partial).enumerate();
-    servers.map(|(number, server)| (format!("unfinished server {number}"), server)).collect()
-}
-
 fn wrong_servers(challenge: &str) -> Vec<Named> {
+    let unfinished = [starting_server(challenge)]
+        .into_iter()
+        .chain(partial_servers(challenge))
+        .enumerate()
+        .map(|(number, server)| (format!("unfinished server {number}"), server));
     let designs = [solutions, races::servers, electives::servers, commit::servers]
         .into_iter()
         .flat_map(|servers| servers(&[Is::Wrong, Is::Large]))
@@ -35,7 +34,7 @@ fn wrong_servers(challenge: &str) -> Vec<Named> {
         .iter()
         .filter(|mutation| mutation.stage == challenge)
         .map(|mutation| (mutation.name.to_owned(), (mutation.program)()));
-    unfinished_servers(challenge).into_iter().chain(designs).chain(mutants).collect()
+    unfinished.chain(designs).chain(mutants).collect()
 }
 
 /// The first run of a checkpoint that isn't valid.
@@ -83,8 +82,10 @@ impl Miss {
     }
 }
 
-/// Shrinks the first checkpoint that each of a challenge's `servers` misses.
-fn assert_smallest_runs_are_fair(servers: fn(&str) -> Vec<Named>) {
+/// Shrinks the first checkpoint that each wrong server misses.
+#[test]
+#[ignore = "takes minutes: `.ci/run full` runs it"]
+fn a_shrunk_checkpoint_fails_with_its_server_and_passes_with_correct_ones() {
     book_runs::workloads::define_all();
     let mut report = String::new();
     for (challenge, _) in STAGES {
@@ -92,7 +93,7 @@ fn assert_smallest_runs_are_fair(servers: fn(&str) -> Vec<Named>) {
         if checkpoints.is_empty() {
             continue;
         }
-        for (name, server) in servers(challenge) {
+        for (name, server) in wrong_servers(challenge) {
             let miss = checkpoints.iter().find_map(|one| Miss::of(&server, one.clone()));
             let Some(miss) = miss else { continue };
             let surprises = miss.surprises(challenge, &server).join("\n");
@@ -102,15 +103,4 @@ fn assert_smallest_runs_are_fair(servers: fn(&str) -> Vec<Named>) {
         }
     }
     assert!(report.is_empty(), "{report}");
-}
-
-#[test]
-fn a_checkpoint_that_an_unfinished_server_misses_is_shrunk_fairly() {
-    assert_smallest_runs_are_fair(unfinished_servers);
-}
-
-#[test]
-#[ignore = "slow: for whoever changes a checkpoint or the shrinker"]
-fn a_shrunk_checkpoint_fails_with_its_server_and_passes_with_correct_ones() {
-    assert_smallest_runs_are_fair(wrong_servers);
 }
