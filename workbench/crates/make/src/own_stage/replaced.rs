@@ -9,7 +9,6 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -89,9 +88,18 @@ fn was_moved_after(time: Duration, file: &Path, root: &Path) -> bool {
 }
 
 /// The time of the last status change (`ctime`), unless that change was a write.
+#[cfg(unix)]
 fn moved_at(path: &Path) -> Option<Duration> {
+    use std::os::unix::fs::MetadataExt;
+
     let metadata = path.metadata().ok()?;
     let seconds = metadata.ctime().try_into().ok()?;
     let changed_at = Duration::new(seconds, metadata.ctime_nsec().try_into().ok()?);
     (changed_at > written_at(path)?).then_some(changed_at)
+}
+
+/// The puzzles build this crate for WebAssembly, which has no `ctime`.
+#[cfg(not(unix))]
+fn moved_at(_: &Path) -> Option<Duration> {
+    None
 }
