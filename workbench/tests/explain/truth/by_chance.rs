@@ -105,6 +105,14 @@ fn explanations_of_rare_runs_are_true() {
     }
 }
 
+/// Covers a dropped message that has a write's key and value only by chance, and sentences that need a fault.
+#[test]
+fn explanations_of_rare_runs_under_kills_and_pauses_are_true() {
+    for (workload, seed) in [("txn-rw-register", 363), ("kafka", 560), ("txn-list-append", 850)] {
+        assert_eq!(search(OUTAGES, seed, 1, Some(workload)).1, [""; 0]);
+    }
+}
+
 /// Run with `CHANCE="FIRST_SEED COUNT [WORKLOAD]" cargo test … a_long_search -- --ignored`.
 #[test]
 #[ignore = "takes minutes: for whoever changes an explanation"]
@@ -114,9 +122,11 @@ fn a_long_search_finds_no_false_explanation() {
     let mut number = || words.next().and_then(|word| word.parse().ok()).expect("two numbers");
     let (first, count) = (number(), number());
     let only = words.next();
+    let mut all_untrue = vec![];
     for faults in [OUTAGES, NETWORKS] {
         let (sentences, untrue) = search(faults, first, count, only);
-        eprintln!("{sentences} sentences, and {} runs of which one is not so", untrue.len());
-        assert!(untrue.is_empty(), "{}", untrue.join("\n\n"));
+        eprintln!("{sentences} sentences, and {} runs with a false one", untrue.len());
+        all_untrue.extend(untrue);
     }
+    assert!(all_untrue.is_empty(), "{}", all_untrue.join("\n\n"));
 }

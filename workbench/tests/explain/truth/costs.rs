@@ -11,14 +11,15 @@ use world::time::Time;
 use super::journal::{Answer, Facts, Message, Operation};
 use super::{Explained, check, lines_but, scan};
 
-/// The integers in a message, except message IDs.
+/// The integers in a message, except message IDs and error codes.
 fn carried(body: &Json) -> Vec<u64> {
     match body {
         Json::Number(number) => number.as_u64().into_iter().collect(),
         Json::Array(items) => items.iter().flat_map(carried).collect(),
         Json::Object(fields) => {
-            let content =
-                fields.iter().filter(|(name, _)| !["msg_id", "in_reply_to"].contains(&&***name));
+            let content = fields
+                .iter()
+                .filter(|(name, _)| !["msg_id", "in_reply_to", "code"].contains(&&***name));
             content.flat_map(|(_, field)| carried(field)).collect()
         }
         _ => vec![],

@@ -180,25 +180,27 @@ fn is_true(
                 && (!is_certain || asked == text("asked"))
         }
         "overwritten" => {
-            let write = done.iter().find(|done| {
+            // After a pause, a node may write the same value several times in one instant.
+            let mut writes = done.iter().filter(|done| {
                 done.node == text("node")
                     && done.service == text("service")
                     && (done.at, done.value) == (number("at"), number("wrote"))
                     && done.kind == "write"
             });
-            let Some(write) = write else { return false };
-            let (value, by, since) = held(text("service"), &write.key, write.at, Some(write));
-            let had_read = done.iter().any(|done| {
-                (&done.node, &done.key, done.kind) == (&write.node, &write.key, "read")
-                    && (done.started, done.value) == (number("read-at"), number("read"))
-                    && done.replied.is_some_and(|replied| replied <= write.started)
-            });
-            // The written value must be the value that the node read, plus one of the node's adds.
-            let mut own = facts.of("add").filter(|add| add.node == write.node);
-            let is_add = own.any(|add| number("read") + delta(add) == write.value);
-            (value, by, since) == (number("value"), text("by"), number("by-at"))
-                && had_read
-                && is_add
+            writes.any(|write| {
+                let (value, by, since) = held(text("service"), &write.key, write.at, Some(write));
+                let had_read = done.iter().any(|done| {
+                    (&done.node, &done.key, done.kind) == (&write.node, &write.key, "read")
+                        && (done.started, done.value) == (number("read-at"), number("read"))
+                        && done.replied.is_some_and(|replied| replied <= write.started)
+                });
+                // The written value must be the value that the node read, plus one of the node's adds.
+                let mut own = facts.of("add").filter(|add| add.node == write.node);
+                let is_add = own.any(|add| number("read") + delta(add) == write.value);
+                (value, by, since) == (number("value"), text("by"), number("by-at"))
+                    && had_read
+                    && is_add
+            })
         }
         "unstored" => {
             let Some(add) = has_add(text("node"), number("delta"), number("at")) else {

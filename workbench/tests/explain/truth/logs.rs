@@ -2,7 +2,7 @@
 
 use serde_json::{Value as Json, json};
 
-use super::journal::{Call, Facts};
+use super::journal::{Call, Facts, Operation};
 use super::{Explained, lines_but, names, scan};
 
 /// A message and its offset, according to one reply.
@@ -153,6 +153,12 @@ impl Log<'_> {
                 let next = later.find(|next| next.call.request.src == last.call.request.src);
                 last.is(node, from, by) && next.is_some_and(|next| next.is(node, to, at))
             }));
+        }
+        if let Some([at, _]) = scan("the client's poll failed at {}: {}", line) {
+            let has_failed = |poll: &Operation| {
+                poll.failure.as_ref().is_some_and(|(failed, _)| failed.to_string() == at)
+            };
+            return Some(self.facts.of("poll").any(has_failed));
         }
         if let Some([nodes]) = scan("{} each assigned it to a message", line) {
             let gave = |node: &String| {

@@ -1,9 +1,11 @@
 //! Checks the explanations of transactions against the requests and replies in the journal.
 
 use serde_json::Value as Json;
+use world::workload::WorkloadKind::TxnRwRegister;
 
 use super::journal::{Call, Facts};
-use super::{Explained, lines_but, names, scan};
+use super::{Explained, check, lines_but, names, scan};
+use crate::explain::chance;
 
 /// All transactions of a run, and the ones that an explanation calls `T1`, `T2`, …
 struct Story<'a> {
@@ -171,10 +173,11 @@ impl Story<'_> {
                     < position_of(format!("appended {element} to key {key}"))?
         } else if let Some([repeated]) = scan(", which has {} more than once", rest) {
             names(repeated).iter().all(|one| shown.iter().filter(|other| *other == one).count() > 1)
-        } else if let Some([other]) =
-            scan(" and T2 read {}: neither is a prefix of the other", rest)
+        } else if let Some([who, other]) =
+            scan(" and {} read {}: neither is a prefix of the other", rest)
         {
-            has_read(self.get("T2")?, key, other)
+            let other_reader = if who == "also" { reader } else { self.get(who)? };
+            has_read(other_reader, key, other)
                 && shown.iter().zip(elements(other)).any(|(one, other)| *one != other)
         } else if rest
             .starts_with(", though T2 had written it, and this node could have known since")
@@ -340,7 +343,11 @@ impl Story<'_> {
         }
         let quoted = |steps: &[Json]| Json::from(steps).to_string().replace("],[", "], [");
         if let Some([request]) = scan("T1's request was {}", line) {
-            return Some(request == quoted(requested_steps(self.named[0])));
+            // After a pause, several requests in one instant may get the same reply, and T1 is one of them.
+            let identity = |call: &Call| (call.request.dest.clone(), call.request.sent, did(call));
+            let mut alike =
+                self.all.iter().filter(|call| identity(call) == identity(self.named[0]));
+            return Some(alike.any(|call| request == quoted(requested_steps(call))));
         }
         if let Some([reply]) = scan("but its reply was {}", line) {
             let altered = self.named[0];
@@ -397,4 +404,12 @@ impl Story<'_> {
 /// Splits `line` at `separator`, which may be absent.
 fn split<'a>(line: &'a str, separator: &str) -> (&'a str, Option<&'a str>) {
     line.split_once(separator).map_or((line, None), |(before, after)| (before, Some(after)))
+}
+
+#[test]
+fn a_write_that_a_partition_dropped_is_quoted() {
+    let flags = "-w txn-rw-register --node-count 2 --rate 30 --time-limit 2 --final-reads \
+                 --nemesis partition --nemesis-interval 1";
+    let told = check(&chance::nodes(TxnRwRegister, 169), flags, 1..=3);
+    assert!(told.iter().any(|line| line.contains("but a partition dropped it")), "{told:#?}");
 }
