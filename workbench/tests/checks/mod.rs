@@ -3,7 +3,6 @@
 mod any_numbers;
 mod counter;
 mod examples;
-mod explain;
 mod explanations;
 mod history_files;
 mod kafka;
@@ -17,4 +16,3 @@ mod small_scenarios;
 mod strict;
 mod summary;
 mod transactions;
-mod wrong_sums;

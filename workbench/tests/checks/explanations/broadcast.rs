@@ -1,4 +1,4 @@
-//! The explanations of broadcasts and sets.
+//! The explanations of broadcasts and sets. `missing_values.rs` tests what they say about messages.
 
 use std::time::Duration;
 

@@ -45,3 +45,25 @@ fn reasons_keep_their_type_when_they_mention_a_clock() {
     assert_contains(&printed(&run, UniqueIds), "n0's wall clock was");
     assert_eq!(explain(&run, UniqueIds).of::<DuplicatedId>().len(), 1);
 }
+
+#[test]
+fn the_first_and_last_four_occurrences_of_an_id_are_shown() {
+    let lines = |times| -> Vec<String> {
+        let mut run = Run::new();
+        for ms in 0..times {
+            let generate = run.invoke_json(ms, 0, "generate", json!(null));
+            run.ok(ms, generate, json!(7));
+        }
+        let explanation = explain(&run, UniqueIds);
+        let paragraph = explanation.paragraphs(&[]).next().unwrap();
+        assert_eq!(paragraph.heading, format!("ID 7 was returned {times} times"));
+        paragraph.lines
+    };
+    let eight = lines(8);
+    assert_eq!((eight.len(), &*eight[4]), (8, "n0 returned it at 0.004 s"));
+    let nine = lines(9);
+    assert_eq!((nine.len(), &*nine[4]), (9, "1 more time"));
+    let many = lines(100);
+    assert_eq!((many.len(), &*many[4]), (9, "92 more times"));
+    assert_eq!(many[8], "n0 returned it at 0.099 s");
+}

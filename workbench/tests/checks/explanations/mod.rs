@@ -5,17 +5,20 @@ mod broadcast;
 mod counter;
 mod echo;
 mod failed_requests;
+mod formats;
 mod ids;
 mod kafka;
 mod lin_kv;
+mod missing_values;
 mod omissions;
 mod transactions;
+mod wrong_sums;
 
 use serde_json::Value as Json;
 use workbench::output::summary::summary;
 use world::record::outages::Verb;
 use world::workload::Explanation;
-use world::workload::WorkloadKind::{self};
+use world::workload::WorkloadKind;
 
 use crate::checks::run::{Run, nemesis, nodes};
 use crate::support::unwrapped;
@@ -36,7 +39,11 @@ fn printed_with(run: &Run, workload: WorkloadKind, journal: &str) -> String {
 }
 
 fn explain(run: &Run, workload: WorkloadKind) -> Explanation {
-    run.check(workload).explain(&nodes(), &run.history, &b""[..]).unwrap()
+    explain_with(run, workload, "")
+}
+
+fn explain_with(run: &Run, workload: WorkloadKind, journal: &str) -> Explanation {
+    run.check(workload).explain(&nodes(), &run.history, journal.as_bytes()).unwrap()
 }
 
 fn nouns(run: &Run, workload: WorkloadKind) -> Vec<&'static str> {

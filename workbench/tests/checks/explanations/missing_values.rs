@@ -1,6 +1,5 @@
-//! Tests the explanations of hand-made runs with hand-made journals.
+//! What happened to the copies of a missing value, according to hand-made journals.
 
-use insta::assert_snapshot;
 use serde_json::json;
 use workbench::output::summary::summary;
 use world::checker::Verdict;
@@ -10,16 +9,11 @@ use world::random;
 use world::record::history::Failure;
 use world::record::partitions::{PartitionRecord, PartitionSpan};
 use world::time::Time;
-use world::workload::Explanation;
-use world::workload::WorkloadKind::{self, Broadcast, Echo, GCounter, UniqueIds};
+use world::workload::WorkloadKind::Broadcast;
 use world::workload::set::MissingValue;
 
-use crate::checks::examples;
-use crate::checks::run::{Run, nodes};
-
-fn explained(run: &Run, workload: WorkloadKind, journal: &str) -> Explanation {
-    run.check(workload).explain(&nodes(), &run.history, journal.as_bytes()).unwrap()
-}
+use super::explain_with;
+use crate::checks::run::Run;
 
 /// One partition of each shape, over three nodes.
 fn partitions() -> Vec<PartitionRecord> {
@@ -33,18 +27,18 @@ fn partitions() -> Vec<PartitionRecord> {
 }
 
 /// The message that brought value 0 to n2.
-const TOLD_N2: &str = r#"{"id":0,"src":"n0","dest":"n2","sent":101000000,"delivered":101000000,"body":{"message":0}}
+pub const TOLD_N2: &str = r#"{"id":0,"src":"n0","dest":"n2","sent":101000000,"delivered":101000000,"body":{"message":0}}
 "#;
 
 /// The lines that explain why a value is missing, given the rest of the journal.
 fn explanation_lines(run: &Run, journal: &str) -> Vec<String> {
     let journal = format!("{TOLD_N2}{journal}");
-    let words = explained(run, Broadcast, &journal).in_words(&partitions());
+    let words = explain_with(run, Broadcast, &journal).in_words(&partitions());
     words.lines().skip(2).map(|line| line.trim_start().to_owned()).collect()
 }
 
 /// n0 acknowledges value 0, and n1's read at 30 s misses it.
-fn missing_from_n1() -> Run {
+pub fn missing_from_n1() -> Run {
     let mut run = Run::new();
     run.broadcast_ok(100..101, 0);
     let reads = [0, 1, 2].map(|process| run.final_read(30_000, process));
@@ -55,7 +49,7 @@ fn missing_from_n1() -> Run {
 }
 
 /// A line of the journal: a broadcast of value 0 sent to n1 at `ms`.
-fn copy(id: u64, src: &str, ms: u64, fate: &str) -> String {
+pub fn copy(id: u64, src: &str, ms: u64, fate: &str) -> String {
     let sent = ms * 1_000_000;
     format!(
         r#"{{"id":{id},"src":"{src}","dest":"n1","sent":{sent}{fate},"body":{{"message":0}}}}{}"#,
@@ -149,7 +143,7 @@ fn the_first_and_last_of_many_copies_are_shown() {
     // The journal is not sorted by send time.
     journal.rotate_left(20);
     let all = TOLD_N2.to_owned() + &journal.concat();
-    let explanation = explained(&missing_from_n1(), Broadcast, &all);
+    let explanation = explain_with(&missing_from_n1(), Broadcast, &all);
     let lacking = &explanation.of::<MissingValue>()[0].lacking[0];
     let ids: Vec<u64> = lacking.copies.iter().map(|copy| copy.id).collect();
     assert_eq!((lacking.sent, ids), (51, vec![1, 2, 3, 4, 48, 49, 50, 51]));
@@ -212,7 +206,7 @@ fn a_read_before_the_broadcast_proves_nothing() {
 }
 
 /// n0 acknowledges value 0. n1 returns it in two reads, but not in the third.
-fn forgotten_by_n1() -> Run {
+pub fn forgotten_by_n1() -> Run {
     let mut run = Run::new();
     run.broadcast_ok(100..101, 0);
     for (ms, found) in [(1_000, vec![0]), (2_000, vec![0]), (3_000, vec![])] {
@@ -268,138 +262,6 @@ fn an_unacknowledged_value_can_be_lost() {
         ];
         assert_eq!(explanation_lines(&run, ""), expected);
     }
-}
-
-#[test]
-fn a_valid_run_needs_neither_explanation_nor_journal() {
-    for (run, workload) in [
-        (examples::valid_echo(), Echo),
-        (examples::valid_unique_ids(), UniqueIds),
-        (examples::valid_broadcast(), Broadcast),
-    ] {
-        let explanation = explained(&run, workload, "no journal at all");
-        assert!(explanation.is_empty());
-        assert_eq!(explanation.in_words(&[]), "");
-    }
-}
-
-#[test]
-fn a_broken_journal_is_an_error() {
-    let run = missing_from_n1();
-    let results = run.check(Broadcast);
-    assert!(results.explain(&nodes(), &run.history, "{\"id\":0}\n".as_bytes()).is_err());
-}
-
-/// A journal in which each node received the values of its final read.
-fn what_was_read(run: &Run) -> String {
-    let reads = run
-        .history
-        .pairs()
-        .filter(|(_, invocation, _)| invocation.f == "read" && invocation.is_final);
-    let told = reads.filter_map(|(operation, invocation, answered)| {
-        let (node, at) = (&nodes()[operation.node], invocation.time.nanos());
-        let values = &answered?.value;
-        Some(format!(
-            r#"{{"id":0,"src":"n9","dest":"{node}","sent":{at},"delivered":{at},"body":{{"values":{values}}}}}"#
-        ))
-    });
-    told.collect::<Vec<_>>().join("\n")
-}
-
-#[test]
-fn explanations_as_text_match_the_snapshot() {
-    let ids = explained(&examples::invalid_unique_ids(), UniqueIds, "").in_words(&[]);
-    let echo = explained(&examples::invalid_echo(), Echo, "").in_words(&[]);
-    let run = examples::invalid_broadcast();
-    let broadcast = explained(&run, Broadcast, &what_was_read(&run)).in_words(&[]);
-    assert_snapshot!(format!("{ids}{echo}{broadcast}"));
-}
-
-#[test]
-fn explanations_as_json_match_the_snapshot() {
-    let dropped = copy(7, "n0", 4_000, r#","dropped":4062000000,"partition":0"#);
-    let late = copy(8, "n2", 29_000, r#","duplicate":true"#);
-    let ids = explained(&examples::invalid_unique_ids(), UniqueIds, "");
-    let echo = explained(&examples::invalid_echo(), Echo, "");
-    let broadcast = TOLD_N2.to_owned() + &dropped + &late;
-    let broadcast = explained(&missing_from_n1(), Broadcast, &broadcast);
-    let forgotten = explained(&forgotten_by_n1(), Broadcast, "");
-    let all = json!([ids, echo, broadcast, forgotten].map(|explanation| explanation.to_json()));
-    assert_snapshot!(serde_json::to_string_pretty(&all).unwrap());
-}
-
-#[test]
-fn an_explanation_is_bounded() {
-    let mut run = Run::new();
-    for value in 0..1_100 {
-        run.broadcast_ok(value..value, 0);
-    }
-    for node in 0..14 {
-        let read = run.final_read_of(30_000, node, node as usize);
-        // The last read returns some values, so that those don't count as lost.
-        let found: Vec<usize> = if node == 13 { (0..20).collect() } else { vec![] };
-        run.found(30_000, read, &found);
-    }
-    let explanation = explained(&run, Broadcast, "");
-    assert_eq!(explanation.of::<MissingValue>().len(), 1_000);
-    let value = &explanation.of::<MissingValue>()[0];
-    assert_eq!((value.lacking.len(), value.more_lacking), (10, 4));
-    let words = explanation.in_words(&[]);
-    assert!(words.contains("it is also missing from 4 more nodes\n"), "{words}");
-    let not_shown = "Not shown: 1078 lost values and 19 incomplete values; results.json explains the\n  \
-                     first 1000\n";
-    assert!(words.ends_with(not_shown), "{words}");
-}
-
-#[test]
-fn the_first_and_last_four_occurrences_of_an_id_are_shown() {
-    let lines = |times| -> Vec<String> {
-        let mut run = Run::new();
-        for ms in 0..times {
-            let generate = run.invoke_json(ms, 0, "generate", json!(null));
-            run.ok(ms, generate, json!(7));
-        }
-        let explanation = explained(&run, UniqueIds, "");
-        let paragraph = explanation.paragraphs(&[]).next().unwrap();
-        assert_eq!(paragraph.heading, format!("ID 7 was returned {times} times"));
-        paragraph.lines
-    };
-    let eight = lines(8);
-    assert_eq!((eight.len(), &*eight[4]), (8, "n0 returned it at 0.004 s"));
-    let nine = lines(9);
-    assert_eq!((nine.len(), &*nine[4]), (9, "1 more time"));
-    let many = lines(100);
-    assert_eq!((many.len(), &*many[4]), (9, "92 more times"));
-    assert_eq!(many[8], "n0 returned it at 0.099 s");
-}
-
-#[test]
-fn explanations_are_counted_with_the_nouns_of_their_workload() {
-    for (run, workload, counts) in [
-        (examples::invalid_echo(), Echo, "2 wrong echoes"),
-        (examples::invalid_unique_ids(), UniqueIds, "2 duplicated ids and 1 failed request"),
-        (examples::invalid_counter(), GCounter, "1 wrong sum"),
-    ] {
-        let explanation = explained(&run, workload, "");
-        assert!(!explanation.is_empty());
-        assert_eq!(explanation.counts(0..usize::MAX), counts);
-    }
-}
-
-#[test]
-fn omitted_explanations_are_counted_by_kind() {
-    let mut run = Run::new();
-    for value in 0..4 {
-        run.broadcast_ok(value..value, 0);
-    }
-    let reads = [0, 1].map(|process| run.final_read(30_000, process));
-    run.found(30_000, reads[0], &[]);
-    run.found(30_000, reads[1], &[3]);
-    let explanation = explained(&run, Broadcast, "");
-    let words = explanation.in_words(&[]);
-    assert!(words.ends_with("\nNot shown: 1 lost value; see results.json\n"), "{words}");
-    assert_eq!(explanation.counts(0..2), "1 lost value and 1 incomplete value");
-    assert_eq!(explanation.not_shown(4), None);
 }
 
 #[test]
