@@ -32,7 +32,7 @@ jobs:
       - uses: actions/checkout@v6
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - if: matrix.dependencies == 'newest'
-        run: cargo update
+        run: cargo update --ignore-rust-version
       - run: make test
       # `make test` omits these tests, and they skip themselves if calls to the C library can't be intercepted.
       - name: Check that simulated nodes get virtual clocks and seeded random numbers
