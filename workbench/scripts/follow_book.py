@@ -323,6 +323,9 @@ def main() -> int:
         reader.follow(steps[: challenges.index(arguments.until) + 1])
     except Disagreement as error:
         print(f"error: {error}", file=sys.stderr)
+        if names := " ".join(reversed(reader.created)):
+            command = f"for name in {names}; do make remove MODULE=$name; done"
+            print(f"To try again, first remove the stages:\n{command}", file=sys.stderr)
         return 1
     finally:
         reader.stop_watching()
