@@ -52,8 +52,11 @@ for part; do
         { echo "error: there is no part \`$part\`. The parts are:" $all_parts >&2 && exit 2; }
 done
 
+[ $# -gt 0 ] || set -- $all_parts
+
 status=0 summary=''
-for part in ${*:-$all_parts}; do
+trap 'printf "\nInterrupted during %s. Summary:\n%b" "$part" "$summary"; exit 130' INT TERM
+for part; do
     printf '\n=== %s\n' "$part"
     start=$(date +%s) result=passed
     run_part "$part" || status=1 result=FAILED

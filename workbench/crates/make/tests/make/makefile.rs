@@ -385,13 +385,31 @@ fn soak_continues_after_a_failed_part_and_names_it_at_the_end() {
 }
 
 #[test]
-fn soak_selects_every_package_that_has_an_ignored_test() {
+fn an_interrupted_soak_stops_and_lists_the_finished_parts() {
+    let folder = Folder::with_makefile();
+    folder.program("bin/python3", "#!/bin/sh\nkill $PPID\n");
+    let output = folder.shell("make soak SEEDS=5").fails();
+    let (_, summary) = output.split_once("\nInterrupted during course. Summary:\n").expect(&output);
+    assert!(summary.contains(" library\n") && !summary.contains("sweep"), "{summary}");
+}
+
+/// The option of `cargo test` that selects the test program with this source file.
+fn selector_of(file: &str) -> String {
+    let Some((package, inside)) = file.split_once("/tests/") else { return "--lib".to_owned() };
+    let (folder, _) = inside.split_once('/').unwrap_or_default();
+    let main = repository().join(package).join("tests").join(folder).join("main.rs");
+    let is_own_program = !folder.is_empty() && main.exists();
+    format!("--test {}", if is_own_program { folder } else { "all" })
+}
+
+#[test]
+fn soak_selects_every_test_program_that_has_an_ignored_test() {
     let folder = Folder::with_makefile();
     folder.simulation("second-stage");
     folder.program("bin/python3", RECORDER);
     folder.shell("make soak SEEDS=5").succeeds();
     let calls = folder.called("bin/cargo").expect("calls");
-    let sources = "common workbench book/stages book/tools";
+    let sources = "common workbench book/elsewhere book/stages book/tools";
     let search = format!(
         "cd '{}' && grep -rl --include '*.rs' '^ *#.ignore' {sources}",
         repository().display()
@@ -404,10 +422,12 @@ fn soak_selects_every_package_that_has_an_ignored_test() {
             .expect("a manifest");
         let name = manifest.lines().find_map(|line| line.strip_prefix("name = ")).expect("a name");
         let package = format!("--package {} ", name.trim_matches('"'));
-        assert!(
-            calls.lines().any(|call| call.contains(&package) && call.contains("--ignored")),
-            "make soak omits {file}"
-        );
+        let runs_it = |call: &str| {
+            call.contains(&package)
+                && (call.contains("--tests") || call.contains(&selector_of(file)))
+                && call.contains("--ignored")
+        };
+        assert!(calls.lines().any(runs_it), "make soak omits {file}");
     }
 }
 
