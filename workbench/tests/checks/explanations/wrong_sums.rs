@@ -132,6 +132,33 @@ fn a_stale_read_from_a_service_is_reported() {
 }
 
 #[test]
+fn a_node_has_read_only_the_first_reply_to_a_duplicated_read() {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    add(&mut run, 20, 0, 1);
+    final_read(&mut run, 1, 2);
+    let read = line(5, "n1", "seq-kv", 30_000, json!({"type": "read", "key": "sum", "msg_id": 9}));
+    let reply = |id, value| {
+        line(
+            id,
+            "seq-kv",
+            "n1",
+            30_000,
+            json!({"type": "read_ok", "value": value, "in_reply_to": 9}),
+        )
+    };
+    let journal = [
+        service_call(1, "n0", 11, write("sum", 2), done()),
+        service_call(3, "n0", 21, write("sum", 3), done()),
+        read.repeat(2),
+        reply(6, 2),
+        reply(7, 3),
+    ];
+    let text = explanation_text(&run, &journal.concat());
+    assert!(text.contains("n1's last read of") && !text.contains("but returned"), "{text}");
+}
+
+#[test]
 fn a_node_may_lose_an_update_to_itself() {
     let mut run = Run::new();
     add_together(&mut run, 10..15, &[(0, 2), (3, 3)]);

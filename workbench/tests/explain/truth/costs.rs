@@ -7,8 +7,9 @@ use known_bad::totals::KeyPerNode;
 use runner::cluster::tasks::Program;
 use serde_json::Value as Json;
 use world::time::Time;
+use world::workload::WorkloadKind::{Broadcast, GSet};
 
-use super::journal::{Answer, Facts, Message, Operation};
+use super::journal::{Facts, Message};
 use super::{Explained, check, lines_but, scan};
 
 /// The integers in a message, except message IDs and error codes.
@@ -70,11 +71,6 @@ fn between_servers(facts: &Facts) -> impl Iterator<Item = &Message> {
     sent.filter(move |message| !is_client(&message.src) && !is_client(&message.dest))
 }
 
-/// Whether a read returned anything other than a single value.
-fn is_list(read: &Operation) -> bool {
-    !matches!(read.answer, Some((_, Answer::One(_))))
-}
-
 /// Whether `text`, such as `4.2` or `under 0.1`, describes the ratio `count / of`.
 fn is_share(text: &str, count: usize, of: usize) -> bool {
     let share = count as f64 / of as f64;
@@ -95,7 +91,7 @@ fn is_true(facts: &Facts, explained: &Explained, line: &str) -> Option<bool> {
     let [per_operation, _] = scan(heading, &explained.heading)?;
     let (all, operations) = (between_servers(facts).count(), facts.operations.len());
     // For workloads with values, the cost is reported per value.
-    let values = facts.of(facts.adds()).filter(|_| facts.of("read").all(is_list));
+    let values = facts.of(facts.adds()).filter(|_| matches!(facts.workload, Broadcast | GSet));
     let (what, of) = match values.count() {
         0 => ("operations", operations),
         values => ("values", values),

@@ -16,6 +16,7 @@ use super::{Explained, check};
 
 /// An operation that a service executed for a node.
 struct Done {
+    id: u64,
     node: String,
     service: String,
     key: String,
@@ -46,6 +47,7 @@ fn done(facts: &Facts) -> Vec<Done> {
             _ => ("refused", &Json::Null),
         };
         Some(Done {
+            id: request.id,
             node: request.src.clone(),
             service: request.dest.clone(),
             key: request.body["key"].to_string(),
@@ -56,7 +58,15 @@ fn done(facts: &Facts) -> Vec<Done> {
             replied: reply.delivered.map(Time::nanos),
         })
     });
-    done.collect()
+    let mut done: Vec<Done> = done.collect();
+    // A node ignores the later reply to a duplicated request.
+    for index in 0..done.len() {
+        let copies = done.iter().filter(|copy| copy.id == done[index].id);
+        if copies.filter_map(|copy| copy.replied).min() != done[index].replied {
+            done[index].replied = None;
+        }
+    }
+    done
 }
 
 impl Done {

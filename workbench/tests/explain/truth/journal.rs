@@ -4,8 +4,10 @@ use serde_json::Value as Json;
 use workbench::simulation::JudgedRun;
 use world::record::history::{Kind, Process, Value};
 use world::time::Time;
+use world::workload::WorkloadKind;
 
 pub struct Facts {
+    pub workload: WorkloadKind,
     pub messages: Vec<Message>,
     pub operations: Vec<Operation>,
     pub sides: Vec<String>,
@@ -144,6 +146,7 @@ impl Facts {
             }
         }
         Facts {
+            workload: run.info.workload,
             hits,
             messages: messages.collect(),
             operations: operations.collect(),

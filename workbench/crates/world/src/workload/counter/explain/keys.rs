@@ -87,11 +87,25 @@ pub struct ReaderView<'a> {
     answered: Time,
 }
 
+/// The position of the first reply that arrived, by the ID of its request. If the network duplicates a request, the
+/// replies may differ, and the node uses the first.
+fn first_replies(requests: &[ServiceRequest]) -> BTreeMap<u64, usize> {
+    let mut positions = BTreeMap::new();
+    for request in requests.iter().filter(|request| request.replied.is_some()) {
+        let first = positions.entry(request.id).or_insert(usize::MAX);
+        *first = request.reply_position.min(*first);
+    }
+    positions
+}
+
 impl Keys {
     /// Replays the requests to services, in order.
     pub fn follow(requests: Vec<ServiceRequest>) -> Keys {
         let mut keys = Keys::default();
-        for ServiceRequest { node, key, sent, at, replied, done, value, .. } in requests {
+        let first_replies = first_replies(&requests);
+        for request in requests {
+            let ServiceRequest { id, node, key, sent, at, replied, done, value, .. } = request;
+            let replied = replied.filter(|_| first_replies[&id] == request.reply_position);
             if done != Done::Wrote {
                 keys.requested.insert((node.clone(), key.clone()));
             }
