@@ -8,7 +8,7 @@ crate::tests![
     a_flood_of_messages_to_a_client_is_counted,
     a_node_that_never_reads_ends_the_run,
     a_flood_in_set_up_ends_the_run;
-    ignored: a_flood_of_1_gb_is_counted
+    ignored: a_large_flood_is_counted_but_not_kept
 ];
 
 /// A run in which `n0` prints `megabytes` of copies of `line`.
@@ -33,14 +33,14 @@ fn lines_are_counted(bytes: usize, megabytes: usize) {
     assert_eq!(finished.json("results.json")["invalid-output"]["n0"]["count"], lines);
 }
 
-/// Small enough for a slow machine to read before the client times out. The 1 GB test checks memory use.
+/// Small enough for a slow machine to read before the client times out. The next test checks memory use.
 fn a_flood_of_lines_is_counted() {
     lines_are_counted(100, 2);
 }
 
-fn a_flood_of_1_gb_is_counted() {
-    // With short lines, the client would time out first.
-    lines_are_counted(10_000, 1000);
+fn a_large_flood_is_counted_but_not_kept() {
+    // This is well above the memory that a run may take. With more, or with short lines, the client could time out first.
+    lines_are_counted(10_000, 250);
 }
 
 fn a_flood_of_messages_to_a_client_is_counted() {
