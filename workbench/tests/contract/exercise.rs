@@ -190,8 +190,18 @@ fn shrink(session: &mut Session, seed: u64) -> Attempt {
     }
     if has_only_excused_failures(session) {
         let output = session.sandbox.start(&line).finish();
-        let says_why = output.status == Some(254) && output.says("too few operations succeeded");
-        session.check(NoPanicNoSilence, says_why, &output, "it doesn't say why it can't shrink");
+        // Real processes run the seed only as a scenario, so they never see it fail.
+        let why = match session.is_simulated() {
+            true => "too few operations succeeded",
+            false => "Failed operations don't count here",
+        };
+        let says_why = output.status == Some(254) && output.says(why);
+        session.expect(
+            NoPanicNoSilence,
+            says_why,
+            &output,
+            "it doesn't say why it can't shrink",
+        )?;
         let run = simulate(session, "wrong", seed)?.output;
         session.check(PrintedCommandsWork, !run.says("make shrink"), &run, "it suggests shrinking");
         return Ok(());
