@@ -192,6 +192,10 @@ pub fn check_story(session: &mut Session, output: &Output, smallest: SmallestRun
         let is_shown = account[usize::from(subject.bug == Bug::CorruptsLongLists)].contains(words);
         session.check(EvidenceContainsTheViolation, is_shown, output, &format!("it hides {words}"));
     }
+    // If the search reached its deadline, the run may be too long for a story with every request.
+    if output.says("Partly shrunk run") && story.contains(" more events") {
+        return;
+    }
     let [story, scenario] = [story, scenario].map(|text| text.replace([' ', '\n'], ""));
     for (start, _) in scenario.match_indices(r#"["append","#) {
         let append = scenario[start..].split_inclusive(']').next().unwrap_or_default();
