@@ -105,7 +105,8 @@ fn explanations_of_rare_runs_are_true() {
     }
 }
 
-/// Covers a dropped message that has a write's key and value only by chance, and sentences that need a fault.
+/// Covers a dropped message that has a write's key and value only by chance, a skip after a failed poll, and a
+/// transaction that reads two incompatible lists.
 #[test]
 fn explanations_of_rare_runs_under_kills_and_pauses_are_true() {
     for (workload, seed) in [("txn-rw-register", 363), ("kafka", 560), ("txn-list-append", 850)] {

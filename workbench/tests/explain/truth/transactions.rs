@@ -34,7 +34,7 @@ pub fn untrue(facts: &Facts, explained: &Explained) -> Vec<String> {
 
 /// Checks a sentence about a write whose message didn't arrive.
 fn was_dropped(facts: &Facts, explained: &Explained, line: &str) -> Option<bool> {
-    let [sent, src, _, dest, why, key, value, _] = scan(
+    let [sent, src, quote, dest, why, key, value, _] = scan(
         "At {}, {} sent {} to {}, but {}. No message with key {} and value {} reached {} in time",
         line,
     )?;
@@ -50,7 +50,8 @@ fn was_dropped(facts: &Facts, explained: &Explained, line: &str) -> Option<bool>
             "the network lost it" => copy.lost,
             _ => copy.missed,
         };
-        copy.src == src && copy.sent.to_string() == sent && fate.is_some()
+        let is_quoted = copy.body.to_string().starts_with(quote.split('…').next().unwrap_or(quote));
+        copy.src == src && copy.sent.to_string() == sent && is_quoted && fate.is_some()
     });
 
     let read = match explained.facts["anomaly"].as_str()? {

@@ -1,19 +1,19 @@
 //! Finds the dropped message behind a write that one node doesn't have.
 //!
-//! Servers choose their own messages, so a message counts as carrying a write if one of its arrays or objects contains the
-//! key and then the value, like each of these for the write of 2 to key 5:
+//! Servers choose their own messages, so a message counts as carrying a write if it pairs the key with the value in one of
+//! three common forms. These are writes of 2 to key 5:
 //!
 //! ```text
 //! {"txn":[["w",5,2]]}      {"key":5,"value":2}      {"writes":{"5":[17,"n0",2]}}
 //! ```
 //!
-//! `[["r",5,null],["w",7,2]]` doesn't count. But the write might have reached the node in a form that we don't recognise.
-//! So a drop is reported only if the node received no message with the key and, anywhere after it, the value.
+//! The write might also have reached the node in a form that we don't recognise. So a drop is reported only if the node
+//! received no message with the key and, anywhere after it, the value.
 
 use std::cmp::Reverse;
 use std::io::{self, BufRead};
 
-use serde_json::value::RawValue;
+use serde_json::Value as Json;
 
 use crate::compact::SortCompact;
 use crate::endpoint::Endpoint;
@@ -32,8 +32,6 @@ use crate::workload::txn::check::transaction::{StepId, Transactions, ValueId};
 const MAX_ANOMALIES: usize = 8;
 
 const MAX_BODY_CHARS: usize = 120;
-
-const PUNCTUATION: [char; 8] = ['[', ']', '{', '}', '"', ',', ':', ' '];
 
 /// For each of the first `anomalies`, a sentence about the dropped message behind it, if the journal has one.
 pub fn dropped_writes<'a>(
@@ -130,29 +128,46 @@ impl MissedWrite {
         let is_relevant = message.is_between_servers()
             && message.dest == Endpoint::Node(self.reader)
             && (self.written..=self.read).contains(&message.sent);
-        if self.has_arrived || !is_relevant {
+        if self.has_arrived || !is_relevant || !self.is_in(message) {
             return;
         }
 
-        let tokens = tokens(message.body);
-        let (key, value) = (self.key.trim_matches('"'), self.value.trim_matches('"'));
         let why = match message.fate {
             Fate::Dropped { .. } => "a partition dropped it",
             Fate::Lost { .. } => "the network lost it",
             Fate::Missed { .. } => "that node was down",
             Fate::Delivered { .. } | Fate::UnderWay => {
-                self.has_arrived = message.delivered().is_some_and(|at| at <= self.read)
-                    && has_in_order(&tokens, key, value);
+                self.has_arrived = message.delivered().is_some_and(|at| at <= self.read);
                 return;
             }
         };
         let is_from_writer = message.src == Endpoint::Node(self.writer);
-        if self.dropped.is_none() && is_from_writer && has_pair(&tokens, key, value) {
+        if self.dropped.is_none() && is_from_writer && self.is_paired_in(message) {
             let (writer, reader) = (&nodes[self.writer], &nodes[self.reader]);
             let body = cut(message.body, MAX_BODY_CHARS);
             self.dropped =
                 Some(format!("At {}, {writer} sent {body} to {reader}, but {why}", message.sent));
         }
+    }
+
+    fn is_paired_in(&self, message: &MessageRef) -> bool {
+        let (key, value) = (self.key.trim_matches('"'), self.value.trim_matches('"'));
+        serde_json::from_str(message.body.get()).is_ok_and(|body| has_pair(&body, key, value))
+    }
+
+    /// Whether `message` contains the key and, anywhere after it, the value. That can happen by chance.
+    fn is_in(&self, message: &MessageRef) -> bool {
+        let Ok(fields) = Fields::of(message.body) else { return false };
+        let mut wanted =
+            [self.key.trim_matches('"'), self.value.trim_matches('"')].into_iter().peekable();
+        for (_, content) in
+            fields.iter().filter(|(name, _)| !matches!(*name, "msg_id" | "in_reply_to"))
+        {
+            for word in content.get().split(['[', ']', '{', '}', '"', ',', ':', ' ']) {
+                wanted.next_if_eq(&word);
+            }
+        }
+        wanted.peek().is_none()
     }
 
     fn describe(&self, nodes: &NodeNames) -> Option<String> {
@@ -167,67 +182,65 @@ impl MissedWrite {
     }
 }
 
-/// The contents of a message's fields, except its IDs. Each token is a word, which may be empty, and the punctuation after it.
-fn tokens(body: &RawValue) -> Vec<&str> {
-    let Ok(fields) = Fields::of(body) else { return vec![] };
-    let contents = fields.iter().filter(|(name, _)| !matches!(*name, "msg_id" | "in_reply_to"));
-    contents.flat_map(|(_, content)| content.get().split_inclusive(PUNCTUATION)).collect()
-}
-
-/// Whether `value` appears anywhere after `key`.
-fn has_in_order(tokens: &[&str], key: &str, value: &str) -> bool {
-    let mut words = tokens.iter().map(|token| token.trim_end_matches(PUNCTUATION));
-    words.any(|word| word == key) && words.any(|word| word == value)
-}
-
-/// Whether `value` appears after `key`, and before the end of the array or object that contains `key`.
-fn has_pair(tokens: &[&str], key: &str, value: &str) -> bool {
-    let mut depth = 0;
-    // The depth of the outermost open array or object that contains the key.
-    let mut key_depth = None;
-    for token in tokens {
-        let word = token.trim_end_matches(PUNCTUATION);
-        if word == value && key_depth.is_some() {
-            return true;
+/// Whether any part of `json` has one of the three forms of a write.
+fn has_pair(json: &Json, key: &str, value: &str) -> bool {
+    match json {
+        Json::Array(items) => {
+            let mut rest = items.iter();
+            let is_pair = rest.any(|item| is(item, key)) && rest.any(|item| contains(item, value));
+            is_pair || items.iter().any(|item| has_pair(item, key, value))
         }
-        if word == key {
-            key_depth.get_or_insert(depth);
+        Json::Object(fields) => {
+            let written = match fields.get("key") {
+                Some(named) if is(named, key) => Some(fields.get("value").unwrap_or(json)),
+                _ => fields.get(key),
+            };
+            written.is_some_and(|written| contains(written, value))
+                || fields.values().any(|field| has_pair(field, key, value))
         }
-        if token.ends_with(['[', '{']) {
-            depth += 1;
-        } else if token.ends_with([']', '}']) {
-            depth -= 1;
-            key_depth = key_depth.filter(|key_depth| *key_depth <= depth);
-        }
+        _ => false,
     }
-    false
+}
+
+fn contains(json: &Json, word: &str) -> bool {
+    match json {
+        Json::Array(items) => items.iter().any(|item| contains(item, word)),
+        Json::Object(fields) => fields.values().any(|field| contains(field, word)),
+        _ => is(json, word),
+    }
+}
+
+/// Whether `json` is the number or the string `word`.
+fn is(json: &Json, word: &str) -> bool {
+    json.as_str() == Some(word) || json.as_number().is_some_and(|number| number.to_string() == word)
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
-    /// Whether `body` has key 5 and value 2 in order, and whether it has them as a pair.
-    fn matches(body: &str) -> (bool, bool) {
-        let tokens = tokens(serde_json::from_str(body).unwrap());
-        (has_in_order(&tokens, "5", "2"), has_pair(&tokens, "5", "2"))
-    }
-
     #[test]
-    fn a_key_and_a_value_are_a_pair_only_inside_one_array_or_object() {
+    fn a_message_carries_a_write_only_if_it_pairs_the_key_with_the_value() {
         for body in [
-            r#"{"txn":[["r",5,null],["w",5,2]]}"#,
-            r#"{"key":5,"value":2}"#,
-            r#"{"writes":{"5":[17,"n0",2]}}"#,
-            r#"{"writes":[[5,{"version":[5,"n0"],"value":2}]]}"#,
+            json!({"txn": [["r", 5, null], ["w", 5, 2]]}),
+            json!({"timestamp": 9, "index": 1, "key": 5, "value": 2}),
+            json!({"writes": [{"key": 5, "data": 2}]}),
+            json!({"writes": {"5": [17, "n0", 2]}}),
+            json!({"writes": [[5, {"version": [9, "n0"], "value": 2}]]}),
         ] {
-            assert_eq!(matches(body), (true, true), "{body}");
+            assert!(has_pair(&body, "5", "2"), "{body}");
         }
-        for body in [r#"{"txn":[["r",5,null],["w",7,2]]}"#, r#"{"txn":[["w",18,5],["w",20,2]]}"#] {
-            assert_eq!(matches(body), (true, false), "{body}");
-        }
-        for body in [r#"{"txn":[["w",2,5]]}"#, r#"{"msg_id":5,"txn":[["w",7,2]]}"#] {
-            assert_eq!(matches(body), (false, false), "{body}");
+        for body in [
+            json!({"txn": [["r", 5, null], ["w", 7, 2]]}),
+            json!({"txn": [["w", 18, 5], ["w", 20, 2]]}),
+            json!({"clock": 5, "txn": [["w", 7, 2]]}),
+            json!({"index": 5, "key": 7, "value": 2}),
+            json!({"index": 2, "key": 5, "value": 1}),
+            json!({"writes": {"5": 1, "7": 2}}),
+        ] {
+            assert!(!has_pair(&body, "5", "2"), "{body}");
         }
     }
 }
