@@ -196,6 +196,7 @@ fn shrink(session: &mut Session, seed: u64) -> Attempt {
             false => "Failed operations don't count here",
         };
         let says_why = output.status == Some(254) && output.says(why);
+        // With real processes, timing decides which operations fail.
         session.expect(
             NoPanicNoSilence,
             says_why,

@@ -193,7 +193,8 @@ pub fn check_story(session: &mut Session, output: &Output, smallest: SmallestRun
         session.check(EvidenceContainsTheViolation, is_shown, output, &format!("it hides {words}"));
     }
     // If the search reached its deadline, the run may be too long for a story with every request.
-    if output.says("Partly shrunk run") && story.contains(" more events") {
+    let is_cut_short = output.says("Partly shrunk run") || output.says("The search was cut short");
+    if is_cut_short && story.contains(" more events") {
         return;
     }
     let [story, scenario] = [story, scenario].map(|text| text.replace([' ', '\n'], ""));
