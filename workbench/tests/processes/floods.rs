@@ -39,7 +39,8 @@ fn a_flood_of_lines_is_counted() {
 }
 
 fn a_large_flood_is_counted_but_not_kept() {
-    // This is well above the memory that a run may take. With more, or with short lines, the client could time out first.
+    // 250 MB is well above the 100 MB of memory that a run may take.
+    // With more, or with short lines, the client could time out first.
     lines_are_counted(10_000, 250);
 }
 

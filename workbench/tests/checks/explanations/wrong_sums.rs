@@ -132,7 +132,7 @@ fn a_stale_read_from_a_service_is_reported() {
 }
 
 #[test]
-fn a_node_has_read_only_the_first_reply_to_a_duplicated_read() {
+fn only_the_first_reply_to_a_duplicated_read_counts() {
     let mut run = Run::new();
     add(&mut run, 10, 0, 2);
     add(&mut run, 20, 0, 1);
