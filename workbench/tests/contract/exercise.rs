@@ -302,6 +302,7 @@ fn watch(session: &mut Session, seed: u64) -> Attempt {
     session.check(NeverBlamesItsOwnActions, is_settled, &output, "it starts again by itself");
     rules::check_symptom_is_named(session, &output);
     if is_shrinkable(session) && !fails_to_start(session) {
+        session.expect(NoPanicNoSilence, smallest.is_some(), &output, "no smallest run")?;
         check_story(
             session,
             &output,
