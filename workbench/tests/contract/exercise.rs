@@ -269,7 +269,9 @@ fn interrupt(session: &mut Session, seed: u64) -> Attempt {
     let mut job = session.sandbox.start(&session.line("sweep", "wrong", &settings));
     let is_shrinkable = is_shrinkable(session);
     job.wait_for(|text| {
-        let has_news = if is_shrinkable { shows_smallest(text) } else { text.lines().count() > 1 };
+        // With real processes, the first progress line may appear before any run has ended.
+        let has_result = text.lines().skip(1).any(|line| !line.contains(" 0 of 99999 seeds"));
+        let has_news = if is_shrinkable { shows_smallest(text) } else { has_result };
         has_news.then_some(())
     });
     let output = session.interrupt(job)?;

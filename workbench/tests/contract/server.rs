@@ -300,6 +300,8 @@ async fn elect(node: Node) {
             "last_log_term": 1_000_000, "term": 1_000_000, "vote_granted": is_granted});
         node.peers().iter().for_each(|peer| node.send(peer, &vote));
     }
+    // A real process writes messages and claims to different pipes, so only a delay keeps them in order.
+    sleep(Duration::from_millis(50)).await;
     node.claim("leader", node.id());
 }
 
