@@ -44,6 +44,7 @@ pub const INCOMPLETE: Finding = Finding::INCOMPLETE;
 pub const LOST: Finding = Finding::LOST;
 const DUPLICATED_IDS: Finding = Finding("duplicated-ids");
 const FAILURES: Finding = Finding::FAILURES;
+const FALSE_ERRORS: Finding = Finding("false-errors");
 const INVALID_OUTPUT: Finding = Finding::INVALID_OUTPUT;
 const MALFORMED_REPLIES: Finding = Finding::MALFORMED_REPLIES;
 const MISSED_TARGETS: Finding = Finding::MISSED_TARGETS;
@@ -504,9 +505,8 @@ fn unusual_but_correct_nodes_are_valid() {
 #[test]
 #[ignore = "takes two minutes: for whoever changes a check"]
 fn the_whole_table_holds_with_all_its_seeds() {
-    for rows in [invalid(), invalid_logs(), valid_yet(), without_verdict(), odd()] {
-        check(&rows, SEEDS);
-    }
+    let rows = [invalid(), invalid_logs(), valid_yet(), without_verdict(), odd()];
+    check(&rows.into_iter().flatten().collect::<Vec<_>>(), SEEDS);
 }
 
 /// Asserts that the stored run gets the same results and the same page as the original.
@@ -571,7 +571,13 @@ impl Row {
     fn is_as_expected(&self, came_out: &Result<(Verdict, Vec<Finding>), String>) -> bool {
         match (&self.outcome, came_out) {
             (Always(verdict) | InMost(verdict, _), Ok((came_out, findings))) => {
-                verdict == came_out && findings == self.findings
+                // A node with stale keys also gives false errors. Only some seeds list them, because they are omitted
+                // for keys that aren't linearizable.
+                let is_symptom = |finding: &Finding| {
+                    *finding == FALSE_ERRORS && self.findings.contains(&NOT_LINEARIZABLE)
+                };
+                let findings = findings.iter().filter(|finding| !is_symptom(finding));
+                verdict == came_out && findings.eq(self.findings)
             }
             (NoVerdict(words), Err(error)) => error.contains(words),
             _ => false,
