@@ -33,6 +33,9 @@ pub fn exercise(session: &mut Session, first: &mut u64) -> Attempt {
             // An abort stores no run, so take the plan, which is the same for any server.
             None => plan_of(session, seed)?,
         };
+        // A challenge may skew clocks, which only a simulation can do.
+        let is_possible = |line: &&str| session.is_simulated() || !line.contains(" clock = ");
+        let scenario: String = scenario.split_inclusive('\n').filter(is_possible).collect();
         session.sandbox.write(SCENARIO, &scenario);
     }
     match session.case.command {
