@@ -43,15 +43,25 @@ jobs:
           name: ${{ matrix.stage }}-${{ matrix.shard }}
           path: store/sweep/latest/example/
 
-  # The tests that are too slow for every change. The job above does the long sweeps, so this job's sweep is short.
+  # The parts of `make soak`, on three machines, because a job may take at most six hours.
   slow-tests:
     if: vars.FULL_CI == 'true' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - parts: contract
+          - parts: correct-designs saboteurs learners pages omitted-rules unsafe-omissions
+          - parts: random-seeds processes explanations verdicts library course sweep
     runs-on: ubuntu-24.04
     timeout-minutes: 360
+    env:
+      # The job above does the long sweeps.
+      SEEDS: 1000
     steps:
       - uses: actions/checkout@v6
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
-      - run: make soak SEEDS=1000
+      - run: sh workbench/scripts/soak.sh ${{ matrix.parts }}
 
   # Otherwise, only a release would notice that the archive is broken.
   archive:

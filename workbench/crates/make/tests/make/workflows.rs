@@ -1,5 +1,6 @@
-//! A reader who pushes a clone to GitHub inherits the workflows.
+//! The GitHub workflows, which a reader inherits by pushing a clone.
 
+use std::collections::BTreeSet;
 use std::fs;
 
 use crate::folder::repository;
@@ -21,4 +22,17 @@ fn only_the_quick_tests_and_the_first_tier_run_without_being_requested() {
         }
     }
     assert_eq!(unrequested, ["quick:", "first-tier:"]);
+}
+
+#[test]
+fn the_nightly_workflow_runs_every_part_of_soak() {
+    let read = |path| fs::read_to_string(repository().join(path)).unwrap();
+    let script = read("workbench/scripts/soak.sh");
+    let (_, from_list) = script.split_once("all_parts='").expect("a list of parts");
+    let (all_parts, _) = from_list.split_once('\'').expect("a closing quote");
+
+    let workflow = read(".github/workflows/soak.yml");
+    let groups = workflow.lines().filter_map(|line| line.trim().strip_prefix("- parts: "));
+    let nightly: BTreeSet<_> = groups.flat_map(str::split_whitespace).collect();
+    assert_eq!(nightly, all_parts.split_whitespace().collect());
 }
