@@ -159,6 +159,46 @@ fn only_the_first_reply_to_a_duplicated_read_counts() {
 }
 
 #[test]
+fn a_late_reply_to_an_earlier_read_is_not_the_last_read() {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    add(&mut run, 20, 0, 1);
+    add(&mut run, 40, 0, 4);
+    final_read(&mut run, 1, 3);
+    let late = json!({"id": 4, "src": "seq-kv", "dest": "n1", "sent": 15_000_000, "delivered": 35_000_000,
+        "body": {"type": "read_ok", "value": 2, "in_reply_to": 3}});
+    let journal = [
+        service_call(1, "n0", 11, write("sum", 2), done()),
+        line(3, "n1", "seq-kv", 15, json!({"type": "read", "key": "sum", "msg_id": 3})),
+        format!("{late}\n"),
+        service_call(5, "n0", 21, write("sum", 3), done()),
+        service_call(7, "n1", 30, read_sum(), json!({"type": "read_ok", "value": 3})),
+        service_call(9, "n0", 41, write("sum", 7), done()),
+    ];
+    let text = explanation_text(&run, &journal.concat());
+    assert!(text.contains("at 0.030 s, was 3") && !text.contains("but returned"), "{text}");
+}
+
+#[test]
+fn a_read_that_is_executed_after_its_retry_is_not_the_last_read() {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    add(&mut run, 20, 0, 1);
+    final_read(&mut run, 1, 2);
+    let delayed = json!({"id": 5, "src": "n1", "dest": "seq-kv", "sent": 25_000_000, "delivered": 35_000_000,
+        "body": {"type": "read", "key": "sum", "msg_id": 5}});
+    let journal = [
+        service_call(1, "n0", 11, write("sum", 2), done()),
+        service_call(3, "n0", 21, write("sum", 3), done()),
+        format!("{delayed}\n"),
+        service_call(6, "n1", 30, read_sum(), json!({"type": "read_ok", "value": 2})),
+        line(8, "seq-kv", "n1", 35, json!({"type": "read_ok", "value": 3, "in_reply_to": 5})),
+    ];
+    let text = explanation_text(&run, &journal.concat());
+    assert!(text.contains("at 0.030 s, was 2") && !text.contains("but returned"), "{text}");
+}
+
+#[test]
 fn a_node_may_lose_an_update_to_itself() {
     let mut run = Run::new();
     add_together(&mut run, 10..15, &[(0, 2), (3, 3)]);

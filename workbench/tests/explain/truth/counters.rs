@@ -152,7 +152,9 @@ fn is_true(
         "altered" => {
             let mut read: BTreeMap<&str, &Done> = BTreeMap::new();
             for read_of in done.iter().filter(|done| done.node == reader && done.kind == "read") {
-                if read_of.replied.is_some_and(|replied| replied <= answered) {
+                let is_later =
+                    read.get(&*read_of.key).is_none_or(|other| other.started <= read_of.started);
+                if is_later && read_of.replied.is_some_and(|replied| replied <= answered) {
                     read.insert(&read_of.key, read_of);
                 }
             }
@@ -296,7 +298,7 @@ fn is_true(
                 !["refused", "nothing"].contains(&done.kind)
                     && done.replied.is_some_and(|replied| replied <= answered)
             });
-            let Some(last) = own.max_by_key(|done| done.replied) else { return false };
+            let Some(last) = own.max_by_key(|done| done.started) else { return false };
             let (newest, _, since) = held(text("service"), text("key"), answered, None);
             (last.value, last.at) == (number("value"), number("at"))
                 && last.is_change() == (clue["wrote"] == true)

@@ -104,8 +104,9 @@ impl Keys {
         let mut keys = Keys::default();
         let first_replies = first_replies(&requests);
         for request in requests {
-            let ServiceRequest { id, node, key, sent, at, replied, done, value, .. } = request;
-            let replied = replied.filter(|_| first_replies[&id] == request.reply_position);
+            let is_first_reply = first_replies.get(&request.id) == Some(&request.reply_position);
+            let ServiceRequest { node, key, sent, at, replied, done, value, .. } = request;
+            let replied = replied.filter(|_| is_first_reply);
             if done != Done::Wrote {
                 keys.requested.insert((node.clone(), key.clone()));
             }
@@ -136,7 +137,8 @@ impl Keys {
     pub fn view(&self, reader: &str, invoked: Time, answered: Time) -> Option<ReaderView<'_>> {
         let known = self.known.get(reader)?.iter().filter_map(|(key, known)| {
             let known = known.iter().filter(|known| known.replied <= answered);
-            Some((key, *known.max_by_key(|known| known.replied)?))
+            // A request that timed out may be executed and answered after its retry, so only the time of sending counts.
+            Some((key, *known.max_by_key(|known| known.sent)?))
         });
         let known: Vec<(&ServiceKey, KnownNumber)> = known.collect();
         let is_fresh = |known: &KnownNumber| !known.wrote && known.sent >= invoked;
