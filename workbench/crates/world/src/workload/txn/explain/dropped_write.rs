@@ -8,12 +8,13 @@
 //! ```
 //!
 //! The write might also have reached the node in a form that we don't recognise. So a drop is reported only if the node
-//! received no message with the key and, anywhere after it, the value.
+//! received neither such a pair, nor any message with the key and, anywhere after it, the value.
 
 use std::cmp::Reverse;
 use std::io::{self, BufRead};
 
 use serde_json::Value as Json;
+use serde_json::value::RawValue;
 
 use crate::compact::SortCompact;
 use crate::endpoint::Endpoint;
@@ -32,6 +33,10 @@ use crate::workload::txn::check::transaction::{StepId, Transactions, ValueId};
 const MAX_ANOMALIES: usize = 8;
 
 const MAX_BODY_CHARS: usize = 120;
+
+/// The usual names of a write's fields. A field with another name may be a timestamp that happens to equal the value.
+const KEY_FIELDS: &[&str] = &["key", "k"];
+const VALUE_FIELDS: &[&str] = &["value", "val", "v"];
 
 /// For each of the first `anomalies`, a sentence about the dropped message behind it, if the journal has one.
 pub fn dropped_writes<'a>(
@@ -128,7 +133,14 @@ impl MissedWrite {
         let is_relevant = message.is_between_servers()
             && message.dest == Endpoint::Node(self.reader)
             && (self.written..=self.read).contains(&message.sent);
-        if self.has_arrived || !is_relevant || !self.is_in(message) {
+        if self.has_arrived || !is_relevant {
+            return;
+        }
+
+        let (key, value) = (self.key.trim_matches('"'), self.value.trim_matches('"'));
+        let is_paired =
+            serde_json::from_str(message.body.get()).is_ok_and(|body| has_pair(&body, key, value));
+        if !is_paired && !mentions(message.body, key, value) {
             return;
         }
 
@@ -142,32 +154,12 @@ impl MissedWrite {
             }
         };
         let is_from_writer = message.src == Endpoint::Node(self.writer);
-        if self.dropped.is_none() && is_from_writer && self.is_paired_in(message) {
+        if self.dropped.is_none() && is_from_writer && is_paired {
             let (writer, reader) = (&nodes[self.writer], &nodes[self.reader]);
             let body = cut(message.body, MAX_BODY_CHARS);
             self.dropped =
                 Some(format!("At {}, {writer} sent {body} to {reader}, but {why}", message.sent));
         }
-    }
-
-    fn is_paired_in(&self, message: &MessageRef) -> bool {
-        let (key, value) = (self.key.trim_matches('"'), self.value.trim_matches('"'));
-        serde_json::from_str(message.body.get()).is_ok_and(|body| has_pair(&body, key, value))
-    }
-
-    /// Whether `message` contains the key and, anywhere after it, the value. That can happen by chance.
-    fn is_in(&self, message: &MessageRef) -> bool {
-        let Ok(fields) = Fields::of(message.body) else { return false };
-        let mut wanted =
-            [self.key.trim_matches('"'), self.value.trim_matches('"')].into_iter().peekable();
-        for (_, content) in
-            fields.iter().filter(|(name, _)| !matches!(*name, "msg_id" | "in_reply_to"))
-        {
-            for word in content.get().split(['[', ']', '{', '}', '"', ',', ':', ' ']) {
-                wanted.next_if_eq(&word);
-            }
-        }
-        wanted.peek().is_none()
     }
 
     fn describe(&self, nodes: &NodeNames) -> Option<String> {
@@ -182,32 +174,52 @@ impl MissedWrite {
     }
 }
 
-/// Whether any part of `json` has one of the three forms of a write.
+/// Whether `body` has `key` and, anywhere after it, `value`. That can happen by chance.
+fn mentions(body: &RawValue, key: &str, value: &str) -> bool {
+    let Ok(fields) = Fields::of(body) else { return false };
+    let mut wanted = [key, value].into_iter().peekable();
+    for (_, content) in fields.iter().filter(|(name, _)| !matches!(*name, "msg_id" | "in_reply_to"))
+    {
+        for word in content.get().split(['[', ']', '{', '}', '"', ',', ':', ' ']) {
+            wanted.next_if_eq(&word);
+        }
+    }
+    wanted.peek().is_none()
+}
+
+/// Whether any part of `json` is a write: an array that ends with the key and the value, an object with a field for each,
+/// or a map from the key to the value.
 fn has_pair(json: &Json, key: &str, value: &str) -> bool {
+    if let (Some(named), Some(written)) = (field(json, KEY_FIELDS), field(json, VALUE_FIELDS)) {
+        return is(named, key) && holds(written, value);
+    }
     match json {
         Json::Array(items) => {
-            let mut rest = items.iter();
-            let is_pair = rest.any(|item| is(item, key)) && rest.any(|item| contains(item, value));
+            let is_pair = matches!(&items[..], [.., named, written] if is(named, key) && holds(written, value));
             is_pair || items.iter().any(|item| has_pair(item, key, value))
         }
         Json::Object(fields) => {
-            let written = match fields.get("key") {
-                Some(named) if is(named, key) => Some(fields.get("value").unwrap_or(json)),
-                _ => fields.get(key),
-            };
-            written.is_some_and(|written| contains(written, value))
+            fields.get(key).is_some_and(|written| holds(written, value))
                 || fields.values().any(|field| has_pair(field, key, value))
         }
         _ => false,
     }
 }
 
-fn contains(json: &Json, word: &str) -> bool {
-    match json {
-        Json::Array(items) => items.iter().any(|item| contains(item, word)),
-        Json::Object(fields) => fields.values().any(|field| contains(field, word)),
-        _ => is(json, word),
-    }
+/// Whether `json` is `value`, alone or with a version, as in `{"timestamp":17,"value":2}` and `[17,"n0",2]`. An array has no
+/// names, so we assume that its last item is the value. If that is a version instead, another write may match by chance.
+fn holds(json: &Json, value: &str) -> bool {
+    let inner = match json {
+        Json::Array(items) => items.last(),
+        Json::Object(_) => field(json, VALUE_FIELDS),
+        _ => return is(json, value),
+    };
+    inner.is_some_and(|inner| holds(inner, value))
+}
+
+/// The first field of `object` that has one of these names.
+fn field<'a>(object: &'a Json, names: &[&str]) -> Option<&'a Json> {
+    names.iter().find_map(|name| object.get(name))
 }
 
 /// Whether `json` is the number or the string `word`.
@@ -226,7 +238,7 @@ mod tests {
         for body in [
             json!({"txn": [["r", 5, null], ["w", 5, 2]]}),
             json!({"timestamp": 9, "index": 1, "key": 5, "value": 2}),
-            json!({"writes": [{"key": 5, "data": 2}]}),
+            json!({"writes": [{"v": 2, "k": 5}]}),
             json!({"writes": {"5": [17, "n0", 2]}}),
             json!({"writes": [[5, {"version": [9, "n0"], "value": 2}]]}),
         ] {
@@ -238,9 +250,21 @@ mod tests {
             json!({"clock": 5, "txn": [["w", 7, 2]]}),
             json!({"index": 5, "key": 7, "value": 2}),
             json!({"index": 2, "key": 5, "value": 1}),
+            json!({"key": 5, "val": 1, "index": 2}),
+            json!({"key": 9, "value": 1, "version": [5, 2]}),
             json!({"writes": {"5": 1, "7": 2}}),
+            json!({"writes": {"5": {"index": 2, "value": 1}}}),
+            json!({"write": [5, "n0", 2, 9, 1]}),
         ] {
             assert!(!has_pair(&body, "5", "2"), "{body}");
         }
+    }
+
+    #[test]
+    fn a_message_may_have_carried_a_write_if_it_has_the_key_and_then_the_value() {
+        let may_carry = |body| mentions(serde_json::from_str(body).unwrap(), "5", "2");
+        assert!(may_carry(r#"{"register":5,"versions":[{"data":2}]}"#));
+        assert!(!may_carry(r#"{"txn":[["w",2,5]]}"#));
+        assert!(!may_carry(r#"{"msg_id":5,"txn":[["w",7,2]]}"#));
     }
 }
