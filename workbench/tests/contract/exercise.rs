@@ -193,13 +193,13 @@ fn shrink(session: &mut Session, seed: u64) -> Attempt {
     }
     if has_only_excused_failures(session) {
         let output = session.sandbox.start(&line).finish();
-        // Real processes run the seed only as a scenario, so they never see it fail.
+        // Real processes run the seed only as a scenario, in which its failed operations are excused.
         let why = match session.is_simulated() {
             true => "too few operations succeeded",
             false => "Failed operations don't count here",
         };
         let says_why = output.status == Some(254) && output.says(why);
-        // With real processes, timing decides which operations fail.
+        // With real processes, an operation may happen to fail outside the partitions.
         session.expect(
             NoPanicNoSilence,
             says_why,
