@@ -262,9 +262,9 @@ fn invalid() -> Vec<Row> {
         row("reads, adds and writes", COUNTER, at_service::<ReadsThenWrites>(), Always(Invalid), &[WRONG_SUMS]),
         row("reads a past sum", COUNTER, at_service::<ReadsThePast>(), InMost(Invalid, 4), &[WRONG_SUMS]),
         // Even on a correct node, reads of missing keys and many compare-and-sets fail.
-        row("keeps a copy of the keys on each node", KEYS, Program::of::<KeysInMemory>(), Always(Invalid), &[NOT_LINEARIZABLE, FAILURES]),
+        row(KEYS_IN_MEMORY, KEYS, Program::of::<KeysInMemory>(), Always(Invalid), &[NOT_LINEARIZABLE, FAILURES]),
         row(AT_SEQ_KV, KEYS, proxy::<ThroughSeqKv>(), Always(Invalid), &[NOT_LINEARIZABLE, FAILURES]),
-        row("acknowledges a write before it writes", KEYS, proxy::<AcknowledgesFirst>(), Always(Invalid), &[NOT_LINEARIZABLE, FAILURES]),
+        row(ACKNOWLEDGES_FIRST, KEYS, proxy::<AcknowledgesFirst>(), Always(Invalid), &[NOT_LINEARIZABLE, FAILURES]),
         // Valid if no write happens between the compare and the set.
         row(COMPARES_THEN_SETS, KEYS, proxy::<ComparesThenSets>(), InMost(Invalid, 15), &[NOT_LINEARIZABLE, FAILURES]),
         row("never compacts its log", STEADY_STATE, Program::of::<Logged<NeverCompacts>>(), Always(Invalid), &[Finding::DISK_OVERHEAD]),
@@ -448,6 +448,8 @@ const LISTS_BACKWARDS: &str = "reads lists of three backwards";
 /// Needs two writes at one node, so that its counter is ahead, and then a read and a write at the other.
 const COUNTS_ITS_OWN: &str = "counts its own transactions alone";
 const AT_SEQ_KV: &str = "keeps keys at seq-kv";
+const ACKNOWLEDGES_FIRST: &str = "acknowledges a write before it writes";
+const KEYS_IN_MEMORY: &str = "keeps a copy of the keys on each node";
 
 #[test]
 fn every_invalid_run_shrinks_to_a_few_operations() {
@@ -573,9 +575,9 @@ impl Row {
             (Always(verdict) | InMost(verdict, _), Ok((came_out, findings))) => {
                 // A node with stale keys also gives false errors. Only some seeds list them, because they are omitted
                 // for keys that aren't linearizable.
-                let is_symptom = |finding: &Finding| {
-                    *finding == FALSE_ERRORS && self.findings.contains(&NOT_LINEARIZABLE)
-                };
+                let has_stale_keys =
+                    [KEYS_IN_MEMORY, AT_SEQ_KV, ACKNOWLEDGES_FIRST].contains(&self.name);
+                let is_symptom = |finding: &Finding| has_stale_keys && *finding == FALSE_ERRORS;
                 let findings = findings.iter().filter(|finding| !is_symptom(finding));
                 verdict == came_out && findings.eq(self.findings)
             }
