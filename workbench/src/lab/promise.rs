@@ -36,6 +36,11 @@ pub fn promise(options: &Options, run: &FinishedRun) -> String {
             Finding::OVERLOADED => "After the faults, every queue drains".to_owned(),
             Finding::FAILURES => "Enough requests succeed".to_owned(),
             Finding::MISSED_TARGETS => "The run meets its performance targets".to_owned(),
+            Finding::MALFORMED_REPLIES => {
+                "Each reply has the type and fields that the protocol requires".to_owned()
+            }
+            Finding("false-errors") => "Each error reply is true".to_owned(),
+            Finding("stuck-consumer") => "Each consumer reaches the end of the log".to_owned(),
             Finding("altered-reply") => "Each reply matches its request".to_owned(),
             _ => workload_guarantee(options),
         },

@@ -27,6 +27,7 @@ const CRASH: u8 = 1;
 const REJECTS_ALL: u8 = 2;
 const WRONG_REPLY: u8 = 3;
 const UNSUPPORTED: u8 = 4;
+const MALFORMED_REPLY: u8 = 5;
 
 /// n0 sends n1 a heartbeat every 50 ms. At 3 s it also sends `handover`, which causes a conflicting claim, or a
 /// crash at the next restart. Each node logs every message.
@@ -63,6 +64,9 @@ impl<const BUG: u8> Handler for Pair<BUG> {
             (Some("txn"), UNSUPPORTED) => return Err(Error::new(ErrorCode::NotSupported, "to do")),
             (Some("txn"), WRONG_REPLY) => {
                 return Ok(json!({"type": "txn_ok", "txn": [["append", 8, 9]]}));
+            }
+            (Some("txn"), MALFORMED_REPLY) if self.0.id() == "n1" => {
+                return Ok(json!({"type": "txn_ok"}));
             }
             (Some("txn"), _) => return Ok(json!({"type": "txn_ok", "txn": request["txn"]})),
             _ => {}
@@ -117,7 +121,11 @@ fn evidence_of<const BUG: u8>(scenario: ScenarioFile) -> Evidence {
 }
 
 fn banner<const BUG: u8>(settings: &str) -> Json {
-    let experiment = Experiment::read(scenario::<BUG>(settings)).unwrap();
+    banner_of::<BUG>(scenario::<BUG>(settings))
+}
+
+fn banner_of<const BUG: u8>(scenario: ScenarioFile) -> Json {
+    let experiment = Experiment::read(scenario).unwrap();
     json!(LabRun::of(&Program::of::<Pair<BUG>>(), &experiment).unwrap())["promise"].take()
 }
 
@@ -202,4 +210,13 @@ fn the_lab_names_the_guarantee_that_was_broken() {
     let liveness = "After the faults, a connected majority answers within 2 s.";
     assert_eq!(banner::<REJECTS_ALL>("liveness = 2"), liveness);
     assert_eq!(banner::<WRONG_REPLY>(""), "Each reply matches its request.");
+}
+
+#[test]
+fn the_lab_does_not_blame_the_transactions_for_a_malformed_reply() {
+    let scenario = "workload = 'txn-list-append'\nnode-count = 2\nstrict = true
+        steps = [{ at = 1, node = 'n0', op = 'txn', value = [['append', 1, 2]] },
+            { at = 2, node = 'n1', op = 'txn', value = [['append', 2, 3]] }]";
+    let banner = banner_of::<MALFORMED_REPLY>(ScenarioFile::new("the scenario", scenario));
+    assert_eq!(banner, "Each reply has the type and fields that the protocol requires.");
 }
