@@ -301,7 +301,7 @@ async fn elect(node: Node) {
         node.peers().iter().for_each(|peer| node.send(peer, &vote));
     }
     // A real process writes messages and claims to different pipes, so only a delay keeps them in order.
-    sleep(Duration::from_millis(50)).await;
+    sleep(Duration::from_millis(250)).await;
     node.claim("leader", node.id());
 }
 
