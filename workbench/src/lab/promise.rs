@@ -30,22 +30,36 @@ pub fn promise(options: &Options, run: &FinishedRun) -> String {
     let broken = optional.into_iter().find(|guarantee| guarantee.findings.contains(&finding.0));
     let sentence = match broken {
         Some(guarantee) => guarantee.sentence,
-        None => match finding {
-            Finding::NEVER_OK => "Each kind of operation succeeds at least once".to_owned(),
-            Finding::NOT_SERVING => "After the faults, the nodes serve clients".to_owned(),
-            Finding::OVERLOADED => "After the faults, every queue drains".to_owned(),
-            Finding::FAILURES => "Enough requests succeed".to_owned(),
-            Finding::MISSED_TARGETS => "The run meets its performance targets".to_owned(),
-            Finding::MALFORMED_REPLIES => {
-                "Each reply has the type and fields that the protocol requires".to_owned()
-            }
-            Finding("false-errors") => "Each error reply is true".to_owned(),
-            Finding("stuck-consumer") => "Each consumer reaches the end of the log".to_owned(),
-            Finding("altered-reply") => "Each reply matches its request".to_owned(),
-            _ => workload_guarantee(options),
-        },
+        None => {
+            general_guarantee(finding).map_or_else(|| workload_guarantee(options), String::from)
+        }
     };
     sentence + "."
+}
+
+/// The guarantee that `finding` violates, if a run can have that finding and still meet its workload's guarantee.
+fn general_guarantee(finding: Finding) -> Option<&'static str> {
+    let sentence = match finding {
+        Finding::NEVER_OK => "Each kind of operation succeeds at least once",
+        Finding::NOT_SERVING => "After the faults, the nodes serve clients",
+        Finding::OVERLOADED => "After the faults, every queue drains",
+        Finding::FAILURES => "Enough requests succeed",
+        Finding::MISSED_TARGETS => "The run meets its performance targets",
+        Finding::MALFORMED_REPLIES => {
+            "Each reply has the type and fields that the protocol requires"
+        }
+        Finding::ODD_READS => {
+            "A read returns only values that clients have sent, and each only once"
+        }
+        Finding("failed-final-reads") => "After the faults, every node answers a read",
+        Finding("false-errors") => "Each error reply is true",
+        Finding("never-sent") => "A poll returns only messages that clients have sent",
+        Finding("stuck-consumer") => "Each consumer reaches the end of the log",
+        Finding("altered-reply") => "Each reply matches its request",
+        Finding("unwritten-value") => "A read returns only values that clients have written",
+        _ => return None,
+    };
+    Some(sentence)
 }
 
 fn workload_guarantee(options: &Options) -> String {
@@ -94,7 +108,8 @@ fn data_guarantees(options: &Options) -> Vec<Guarantee> {
         && taken.contains(&"max-staleness")
     {
         let sentence = format!(
-            "A written key has a value at every node within {millis} ms, excluding partitions"
+            "A transaction reads its own writes, and a written key has a value at every node within {millis} ms, \
+             excluding partitions"
         );
         guarantees.push(Guarantee::new(&["missing-write"], sentence));
     }

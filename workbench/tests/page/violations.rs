@@ -28,6 +28,7 @@ const REJECTS_ALL: u8 = 2;
 const WRONG_REPLY: u8 = 3;
 const UNSUPPORTED: u8 = 4;
 const MALFORMED_REPLY: u8 = 5;
+const UNWRITTEN_VALUE: u8 = 6;
 
 /// n0 sends n1 a heartbeat every 50 ms. At 3 s it also sends `handover`, which causes a conflicting claim, or a
 /// crash at the next restart. Each node logs every message.
@@ -67,6 +68,9 @@ impl<const BUG: u8> Handler for Pair<BUG> {
             }
             (Some("txn"), MALFORMED_REPLY) if self.0.id() == "n1" => {
                 return Ok(json!({"type": "txn_ok"}));
+            }
+            (Some("txn"), UNWRITTEN_VALUE) if self.0.id() == "n1" => {
+                return Ok(json!({"type": "txn_ok", "txn": [["append", 2, 3], ["r", 3, [7]]]}));
             }
             (Some("txn"), _) => return Ok(json!({"type": "txn_ok", "txn": request["txn"]})),
             _ => {}
@@ -213,10 +217,13 @@ fn the_lab_names_the_guarantee_that_was_broken() {
 }
 
 #[test]
-fn the_lab_does_not_blame_the_transactions_for_a_malformed_reply() {
-    let scenario = "workload = 'txn-list-append'\nnode-count = 2\nstrict = true
+fn the_lab_does_not_blame_the_consistency_model_for_a_wrong_reply() {
+    let steps = "workload = 'txn-list-append'\nnode-count = 2\nstrict = true
         steps = [{ at = 1, node = 'n0', op = 'txn', value = [['append', 1, 2]] },
-            { at = 2, node = 'n1', op = 'txn', value = [['append', 2, 3]] }]";
-    let banner = banner_of::<MALFORMED_REPLY>(ScenarioFile::new("the scenario", scenario));
-    assert_eq!(banner, "Each reply has the type and fields that the protocol requires.");
+            { at = 2, node = 'n1', op = 'txn', value = [['append', 2, 3], ['r', 3]] }]";
+    let scenario = || ScenarioFile::new("the scenario", steps);
+    let malformed = "Each reply has the type and fields that the protocol requires.";
+    assert_eq!(banner_of::<MALFORMED_REPLY>(scenario()), malformed);
+    let unwritten = "A read returns only values that clients have written.";
+    assert_eq!(banner_of::<UNWRITTEN_VALUE>(scenario()), unwritten);
 }
