@@ -155,7 +155,7 @@ fn only_the_first_reply_to_a_duplicated_read_counts() {
         reply(7, 3),
     ];
     let text = explanation_text(&run, &journal.concat());
-    assert!(text.contains("n1's last read of") && !text.contains("but returned"), "{text}");
+    assert!(text.contains("n1's read of") && !text.contains("but returned"), "{text}");
 }
 
 #[test]
@@ -281,7 +281,7 @@ fn a_node_that_writes_its_own_total_loses_no_update() {
     ];
     let words = explanation_text(&run, &journal.concat());
     assert!(!words.contains("was lost"), "{words}");
-    assert!(words.contains("n1's last read of \"n0\" in seq-kv"), "{words}");
+    assert!(words.contains("n1's read of \"n0\" in seq-kv"), "{words}");
     let fresh = json!({"type": "read_ok", "value": 5});
     let fresh = service_call(9, "n1", 29_500, json!({"type": "read", "key": "n0"}), fresh);
     let words = explanation_text(&run, &(journal.concat() + &fresh));

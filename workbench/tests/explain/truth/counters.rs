@@ -298,11 +298,14 @@ fn is_true(
                 !["refused", "nothing"].contains(&done.kind)
                     && done.replied.is_some_and(|replied| replied <= answered)
             });
-            let Some(last) = own.max_by_key(|done| done.started) else { return false };
+            let (value, at, wrote) = (number("value"), number("at"), clue["wrote"] == true);
+            let is_quoted =
+                |done: &Done| (done.value, done.at, done.is_change()) == (value, at, wrote);
+            let Some(quoted) = own.clone().find(|done| is_quoted(done)) else { return false };
+            let is_last = own.clone().all(|done| done.started <= quoted.started);
             let (newest, _, since) = held(text("service"), text("key"), answered, None);
-            (last.value, last.at) == (number("value"), number("at"))
-                && last.is_change() == (clue["wrote"] == true)
-                && newest != last.value
+            (is_last || !wrote)
+                && newest != value
                 && (newest, since) == (number("newest"), number("since"))
         }
         "left-out" => {
@@ -352,7 +355,7 @@ fn no_lost_update_is_reported_if_each_node_has_its_own_key() {
     let stale = sentences(Program::of::<KeyPerNode<0>>(), "");
     let stale: Vec<_> = stale.iter().filter(|line| !line.contains("final read")).collect();
     assert!(
-        !stale.is_empty() && stale.iter().all(|line| line.contains("'s last read of")),
+        !stale.is_empty() && stale.iter().all(|line| line.contains("'s read of")),
         "{stale:#?}"
     );
 }
@@ -363,6 +366,18 @@ fn explanations_of_a_counter_in_a_service_are_true() {
     assert!(lost.iter().any(|line| line.ends_with("was lost")), "{lost:#?}");
     let stale = sentences(Program::of::<AtService<ReadsThePast>>(), "");
     assert!(stale.iter().any(|line| line.contains("the key has held")), "{stale:#?}");
+}
+
+/// Both servers return exactly what they read.
+#[test]
+fn a_node_that_reads_for_several_clients_at_once_is_not_blamed_for_altering_a_value() {
+    let one_key = sentences(Program::of::<AtService<ReadsThePast>>(), "--concurrency 4n");
+    let mut clues = one_key.iter().filter(|line| !line.contains("final read"));
+    assert!(!one_key.is_empty() && clues.all(|line| line.contains("has held")), "{one_key:#?}");
+
+    let several_keys = sentences(Program::of::<KeyPerNode<0>>(), "--concurrency 4n");
+    let is_blamed = several_keys.iter().any(|line| line.contains("but returned"));
+    assert!(!several_keys.is_empty() && !is_blamed, "{several_keys:#?}");
 }
 
 #[test]

@@ -133,9 +133,10 @@ impl Clue {
                  clients had requested"
             ),
             Clue::Stale { service, key, value, at, wrote, newest, since } => {
-                let (key, access) = (cut(key, ID), if *wrote { "write to" } else { "read of" });
+                let (key, access) =
+                    (cut(key, ID), if *wrote { "last write to" } else { "read of" });
                 format!(
-                    "{reader}'s last {access} {key} in {service}, at {at}, was {value}; the key has held \
+                    "{reader}'s {access} {key} in {service}, at {at}, was {value}; the key has held \
                      {newest} since {since}"
                 )
             }

@@ -13,6 +13,7 @@ use crate::text::{ID, cut};
 use crate::time::Time;
 use crate::workload::causes::duplicated_cas::DuplicatedCas;
 use crate::workload::causes::service_requests::{Done, ServiceKey, ServiceRequest};
+use crate::workload::counter::check::WrongSum;
 
 /// The history of every key in every service.
 #[derive(Default)]
@@ -85,6 +86,8 @@ impl Reset<'_> {
 pub struct ReaderView<'a> {
     keys: Vec<(&'a ServiceKey, KnownNumber, i64)>,
     answered: Time,
+    /// Whether the node read different values from one key during the request, so that it had several sums to choose from.
+    is_ambiguous: bool,
 }
 
 /// The position of the first reply that arrived, by the ID of its request. If the network duplicates a request, the
@@ -131,22 +134,30 @@ impl Keys {
         keys
     }
 
-    /// Infers which values `reader` added up. Prefers values that it read while handling the client's request. If there
+    /// Infers which values the reader added up. Prefers values that it read while handling the client's request. If there
     /// are none, uses the last value that it saw in each key.
     /// Returns `None` if there are no values, or if any value is not a number.
-    pub fn view(&self, reader: &str, invoked: Time, answered: Time) -> Option<ReaderView<'_>> {
-        let known = self.known.get(reader)?.iter().filter_map(|(key, known)| {
-            let known = known.iter().filter(|known| known.replied <= answered);
-            // A request that timed out may be executed and answered after its retry, so only the time of sending counts.
-            Some((key, *known.max_by_key(|known| known.sent)?))
-        });
-        let known: Vec<(&ServiceKey, KnownNumber)> = known.collect();
+    pub fn view(&self, wrong: &WrongSum) -> Option<ReaderView<'_>> {
+        let (invoked, answered) = (wrong.invocation.time, wrong.completion.time);
         let is_fresh = |known: &KnownNumber| !known.wrote && known.sent >= invoked;
+        let mut is_ambiguous = false;
+        let mut known = vec![];
+        for (key, values) in self.known.get(&wrong.node)? {
+            let mut values = values.iter().filter(|known| known.replied <= answered);
+            // A node may read for several clients at once, and a read that timed out may be answered after its retry.
+            // So prefer a read that matches the node's answer, and then the request that was sent last.
+            let matches = |known: &KnownNumber| is_fresh(known) && known.value == Some(wrong.value);
+            let Some(used) = values.clone().max_by_key(|known| (matches(known), known.sent)) else {
+                continue;
+            };
+            is_ambiguous |= values.any(|other| is_fresh(other) && other.value != used.value);
+            known.push((key, *used));
+        }
         let any_fresh = known.iter().any(|(_, known)| is_fresh(known));
         let seen = known.into_iter().filter(|(_, known)| !any_fresh || is_fresh(known));
         let keys: Option<Vec<_>> =
             seen.map(|(key, known)| Some((key, known, known.value?))).collect();
-        keys.filter(|keys| !keys.is_empty()).map(|keys| ReaderView { keys, answered })
+        keys.filter(|keys| !keys.is_empty()).map(|keys| ReaderView { keys, answered, is_ambiguous })
     }
 
     pub fn stale(&self, view: &ReaderView) -> Vec<Clue> {
@@ -373,7 +384,10 @@ impl ReaderView<'_> {
     /// A clue if the sum that the reader returned differs from the sum that it had read.
     pub fn altered(&self, returned: i64) -> Option<Clue> {
         let read = self.keys.iter().try_fold(0_i64, |sum, (.., value)| sum.checked_add(*value))?;
-        if read == returned || self.keys.iter().any(|(_, known, _)| known.wrote) {
+        if read == returned
+            || self.is_ambiguous
+            || self.keys.iter().any(|(_, known, _)| known.wrote)
+        {
             return None;
         }
         let at = self.keys.iter().map(|(_, known, _)| known.replied).max()?;

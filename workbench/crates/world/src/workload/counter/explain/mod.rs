@@ -138,7 +138,7 @@ impl<'a> Trail<'a> {
         history: &History,
     ) -> Diagnosis {
         let off_by = results.off_by(wrong.value);
-        let view = self.keys.view(&wrong.node, wrong.invocation.time, wrong.completion.time);
+        let view = self.keys.view(wrong);
         let mut clues = match &view {
             Some(view) => self.clues_in_service(wrong, results, view),
             None => self.clues_in_messages(wrong, results),
