@@ -108,8 +108,8 @@ fn data_guarantees(options: &Options) -> Vec<Guarantee> {
         && taken.contains(&"max-staleness")
     {
         let sentence = format!(
-            "A transaction reads its own writes, and a written key has a value at every node within {millis} ms, \
-             excluding partitions"
+            "A transaction reads its own writes, a node sees the other nodes' writes, and a written key has a value \
+             at every node within {millis} ms, excluding partitions"
         );
         guarantees.push(Guarantee::new(&["missing-write"], sentence));
     }
