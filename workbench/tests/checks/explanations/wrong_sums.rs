@@ -199,6 +199,22 @@ fn a_read_that_is_executed_after_its_retry_is_not_the_last_read() {
 }
 
 #[test]
+fn a_node_has_altered_the_sum_if_none_of_its_reads_matches() {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    add(&mut run, 20, 0, 3);
+    final_read(&mut run, 1, 4);
+    let journal = [
+        service_call(1, "n0", 11, write("sum", 2), done()),
+        service_call(3, "n0", 21, write("sum", 5), done()),
+        service_call(5, "n1", 30_000, read_sum(), json!({"type": "read_ok", "value": 2})),
+        service_call(7, "n1", 30_001, read_sum(), json!({"type": "read_ok", "value": 5})),
+    ];
+    let text = explanation_text(&run, &journal.concat());
+    assert!(text.contains("n1 had read 5") && text.contains("but returned 4"), "{text}");
+}
+
+#[test]
 fn a_node_may_lose_an_update_to_itself() {
     let mut run = Run::new();
     add_together(&mut run, 10..15, &[(0, 2), (3, 3)]);

@@ -303,8 +303,11 @@ fn is_true(
                 |done: &Done| (done.value, done.at, done.is_change()) == (value, at, wrote);
             let Some(quoted) = own.clone().find(|done| is_quoted(done)) else { return false };
             let is_last = own.clone().all(|done| done.started <= quoted.started);
+            let mut final_reads = facts.of("read").filter(|read| read.is_final);
+            let is_for_a_final_read =
+                final_reads.any(|read| read.started.nanos() <= quoted.started);
             let (newest, _, since) = held(text("service"), text("key"), answered, None);
-            (is_last || !wrote)
+            (is_last || !wrote && is_for_a_final_read)
                 && newest != value
                 && (newest, since) == (number("newest"), number("since"))
         }

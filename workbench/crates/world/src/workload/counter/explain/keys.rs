@@ -86,7 +86,7 @@ impl Reset<'_> {
 pub struct ReaderView<'a> {
     keys: Vec<(&'a ServiceKey, KnownNumber, i64)>,
     answered: Time,
-    /// Whether the node read different values from one key during the request, so that it had several sums to choose from.
+    /// Whether the node read different values from one key during the request.
     is_ambiguous: bool,
 }
 
@@ -384,10 +384,9 @@ impl ReaderView<'_> {
     /// A clue if the sum that the reader returned differs from the sum that it had read.
     pub fn altered(&self, returned: i64) -> Option<Clue> {
         let read = self.keys.iter().try_fold(0_i64, |sum, (.., value)| sum.checked_add(*value))?;
-        if read == returned
-            || self.is_ambiguous
-            || self.keys.iter().any(|(_, known, _)| known.wrote)
-        {
+        // Another combination of the reads may add up to the answer.
+        let has_other_sums = self.is_ambiguous && self.keys.len() > 1;
+        if read == returned || has_other_sums || self.keys.iter().any(|(_, known, _)| known.wrote) {
             return None;
         }
         let at = self.keys.iter().map(|(_, known, _)| known.replied).max()?;
