@@ -21,8 +21,8 @@ test_with_random_seeds() {
         --package common --package workbench --package contract-tests --tests
 }
 
-# The nemesis decides at random whether to restart nodes. At the stage's own interval, a rare seed keeps them all down
-# for almost the whole run, whose verdict is then unknown. A shorter interval makes that too unlikely to matter.
+# Killed nodes wait for a random number of the nemesis's steps. At the stage's own interval, a rare seed keeps them all
+# down for almost the whole run, whose verdict is then unknown. A shorter interval makes that far less likely.
 sweep_with_network_faults() {
     stage=$(sh workbench/crates/make/start.sh --last-stage) || return
     ${MAKE:-make} --no-print-directory sweep MODULE="$stage" WORKLOAD= SCENARIO= SEED= DRAW=no SEEDS="${SEEDS:-100000}" \
