@@ -111,12 +111,14 @@ fn start_shrinking(session: &mut Session, command: &str) -> Attempt {
 /// The lab opens with the failing run.
 fn open_lab(session: &mut Session, command: &str) -> Attempt {
     let mut job = session.sandbox.start(&format!("{command} PORT=0"));
-    let verdict = Page::of(&mut job).and_then(|page| {
+    let run = Page::of(&mut job).and_then(|page| {
         let experiment = job.wait_for(|_| page.first_experiment())?;
-        Some(page.run(&experiment)["verdict"]["kind"].take())
+        Some(page.run(&experiment))
     });
     let output = session.interrupt(job)?;
     let is_invalid = matches!(session.case.subject.symptom, Symptom::Invalid(_));
-    let fails = verdict.is_some_and(|kind| kind == if is_invalid { "invalid" } else { "none" });
-    session.expect(PrintedCommandsWork, fails, &output, "the lab doesn't show the failure")
+    let run = run.unwrap_or_default();
+    let fails = run["verdict"]["kind"] == if is_invalid { "invalid" } else { "none" };
+    let problem = format!("the lab doesn't show the failure, but {:.200}", run.to_string());
+    session.expect(PrintedCommandsWork, fails, &output, &problem)
 }
