@@ -17,8 +17,8 @@ use tokio::time::Instant;
 
 use crate::subjects::{SUBJECT, Subject};
 
-/// Far longer than any command here takes, even on an overloaded machine.
-const PATIENCE: Duration = Duration::from_secs(900);
+/// Longer than any command here takes. The slowest is a shrink of real processes, with up to 40 rounds of half a minute.
+const PATIENCE: Duration = Duration::from_secs(3600);
 
 pub const REPOSITORY: &str = env!("CARGO_WORKSPACE_DIR");
 pub const WORKBENCH: &str = env!("CARGO_BIN_EXE_contract-workbench");
