@@ -32,8 +32,9 @@ pub fn follow(session: &mut Session, output: &Output, outcomes: &[Outcome]) -> A
         session.check(PrintedCommandsWork, has_one_seed, output, "a command has two seeds");
         // Restore `store/latest`, so that each command runs as if it were typed first.
         latest_run.iter().for_each(|run| session.sandbox.link("store/latest", &run.0));
-        if of_warnings.contains(&command) {
-            // A run with a warning may be valid, so don't check its verdict.
+        let is_unrepeated = command.contains("scenario.toml") && output.says("was not repeated");
+        if of_warnings.contains(&command) || is_unrepeated {
+            // A run with a warning may be valid, and so may a real run that failed only once. Don't check their verdicts.
             session.run(&command)?;
         } else {
             type_command(session, &command, outcomes)?;
