@@ -272,10 +272,10 @@ fn interrupt(session: &mut Session, seed: u64) -> Attempt {
     let mut job = session.sandbox.start(&session.line("sweep", "wrong", &settings));
     let is_shrinkable = is_shrinkable(session);
     job.wait_for(|text| {
-        // Progress lines may appear before any run has ended. The first of the other lines is the heading.
-        let is_waiting =
-            |line: &str| line.contains("starting the nodes") || line.contains(" 0 of 99999 seeds");
-        let has_result = text.lines().filter(|line| !is_waiting(line)).count() > 1;
+        // Progress lines may appear before any run has ended.
+        let has_result = text
+            .lines()
+            .any(|line| line.contains(" of 99999 seeds") && !line.contains(" 0 of 99999 seeds"));
         let has_news = if is_shrinkable { shows_smallest(text) } else { has_result };
         has_news.then_some(())
     });
