@@ -58,9 +58,13 @@ fn done() -> Json {
     json!({"type": "write_ok"})
 }
 
+fn holds(value: i64) -> Json {
+    json!({"type": "read_ok", "value": value})
+}
+
 /// A read of the sum that finds `value`.
 fn finds(value: i64) -> (Json, Json) {
-    (read_sum(), json!({"type": "read_ok", "value": value}))
+    (read_sum(), holds(value))
 }
 
 /// A successful write of the sum.
@@ -74,6 +78,17 @@ fn exchanges(steps: &[(&str, (Json, Json))]) -> String {
         service_call(2 * position, node, 11 + position, request.clone(), reply.clone())
     };
     (0..).zip(steps).map(exchange).collect()
+}
+
+/// A run in which n0 stores two adds, and n1 returns `sum`. The journal has only the two writes.
+fn stores_2_and_then_3(sum: i64) -> (Run, String) {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    add(&mut run, 20, 0, 1);
+    final_read(&mut run, 1, sum);
+    let journal = service_call(1, "n0", 11, write("sum", 2), done())
+        + &service_call(3, "n0", 21, write("sum", 3), done());
+    (run, journal)
 }
 
 #[test]
@@ -133,10 +148,7 @@ fn a_stale_read_from_a_service_is_reported() {
 
 #[test]
 fn only_the_first_reply_to_a_duplicated_read_counts() {
-    let mut run = Run::new();
-    add(&mut run, 10, 0, 2);
-    add(&mut run, 20, 0, 1);
-    final_read(&mut run, 1, 2);
+    let (run, stored) = stores_2_and_then_3(2);
     let read = line(5, "n1", "seq-kv", 30_000, json!({"type": "read", "key": "sum", "msg_id": 9}));
     let reply = |id, value| {
         line(
@@ -147,13 +159,7 @@ fn only_the_first_reply_to_a_duplicated_read_counts() {
             json!({"type": "read_ok", "value": value, "in_reply_to": 9}),
         )
     };
-    let journal = [
-        service_call(1, "n0", 11, write("sum", 2), done()),
-        service_call(3, "n0", 21, write("sum", 3), done()),
-        read.repeat(2),
-        reply(6, 2),
-        reply(7, 3),
-    ];
+    let journal = [stored, read.repeat(2), reply(6, 2), reply(7, 3)];
     let text = explanation_text(&run, &journal.concat());
     assert!(text.contains("n1's read of") && !text.contains("but returned"), "{text}");
 }
@@ -172,7 +178,7 @@ fn a_late_reply_to_an_earlier_read_is_not_the_last_read() {
         line(3, "n1", "seq-kv", 15, json!({"type": "read", "key": "sum", "msg_id": 3})),
         format!("{late}\n"),
         service_call(5, "n0", 21, write("sum", 3), done()),
-        service_call(7, "n1", 30, read_sum(), json!({"type": "read_ok", "value": 3})),
+        service_call(7, "n1", 30, read_sum(), holds(3)),
         service_call(9, "n0", 41, write("sum", 7), done()),
     ];
     let text = explanation_text(&run, &journal.concat());
@@ -181,17 +187,13 @@ fn a_late_reply_to_an_earlier_read_is_not_the_last_read() {
 
 #[test]
 fn a_read_that_is_executed_after_its_retry_is_not_the_last_read() {
-    let mut run = Run::new();
-    add(&mut run, 10, 0, 2);
-    add(&mut run, 20, 0, 1);
-    final_read(&mut run, 1, 2);
+    let (run, stored) = stores_2_and_then_3(2);
     let delayed = json!({"id": 5, "src": "n1", "dest": "seq-kv", "sent": 25_000_000, "delivered": 35_000_000,
         "body": {"type": "read", "key": "sum", "msg_id": 5}});
     let journal = [
-        service_call(1, "n0", 11, write("sum", 2), done()),
-        service_call(3, "n0", 21, write("sum", 3), done()),
+        stored,
         format!("{delayed}\n"),
-        service_call(6, "n1", 30, read_sum(), json!({"type": "read_ok", "value": 2})),
+        service_call(6, "n1", 30, read_sum(), holds(2)),
         line(8, "seq-kv", "n1", 35, json!({"type": "read_ok", "value": 3, "in_reply_to": 5})),
     ];
     let text = explanation_text(&run, &journal.concat());
@@ -199,19 +201,29 @@ fn a_read_that_is_executed_after_its_retry_is_not_the_last_read() {
 }
 
 #[test]
-fn a_node_has_altered_the_sum_if_none_of_its_reads_matches() {
-    let mut run = Run::new();
-    add(&mut run, 10, 0, 2);
-    add(&mut run, 20, 0, 3);
-    final_read(&mut run, 1, 4);
-    let journal = [
-        service_call(1, "n0", 11, write("sum", 2), done()),
-        service_call(3, "n0", 21, write("sum", 5), done()),
-        service_call(5, "n1", 30_000, read_sum(), json!({"type": "read_ok", "value": 2})),
-        service_call(7, "n1", 30_001, read_sum(), json!({"type": "read_ok", "value": 5})),
-    ];
-    let text = explanation_text(&run, &journal.concat());
-    assert!(text.contains("n1 had read 5") && text.contains("but returned 4"), "{text}");
+fn an_altered_sum_is_compared_with_the_nearest_of_the_nodes_reads() {
+    let (run, stored) = stores_2_and_then_3(1);
+    let reads = service_call(5, "n1", 30_000, read_sum(), holds(2))
+        + &service_call(7, "n1", 30_001, read_sum(), holds(3));
+    let text = explanation_text(&run, &(stored + &reads));
+    assert!(text.contains("n1 had read 2") && text.contains("but returned 1"), "{text}");
+}
+
+#[test]
+fn an_unread_key_is_named_although_other_unread_keys_are_no_part_of_the_sum() {
+    let (run, stored) = stores_2_and_then_3(0);
+    let others = service_call(5, "n0", 22, write("sync-n0", 77), done())
+        + &service_call(7, "n1", 30_000, json!({"type": "read", "key": "n1"}), none());
+    let text = explanation_text(&run, &(stored + &others));
+    assert!(text.contains("never read \"sum\"") && !text.contains("sync-n0"), "{text}");
+}
+
+#[test]
+fn the_unexplained_reads_of_one_node_share_a_paragraph() {
+    let (mut run, _) = stores_2_and_then_3(7);
+    final_read(&mut run, 4, 7);
+    let text = explanation_text(&run, "");
+    assert_eq!(text.matches("Why n1 returned").count(), 1, "{text}");
 }
 
 #[test]
@@ -288,7 +300,7 @@ fn a_node_that_writes_its_own_total_loses_no_update() {
     add(&mut run, 10, 0, 2);
     add(&mut run, 20, 0, 3);
     final_read(&mut run, 1, 0);
-    let stale = json!({"type": "read_ok", "value": 0});
+    let stale = holds(0);
     let journal = [
         service_call(1, "n0", 9, json!({"type": "read", "key": "n0"}), stale.clone()),
         service_call(3, "n0", 11, write("n0", 2), done()),
@@ -298,10 +310,10 @@ fn a_node_that_writes_its_own_total_loses_no_update() {
     let words = explanation_text(&run, &journal.concat());
     assert!(!words.contains("was lost"), "{words}");
     assert!(words.contains("n1's read of \"n0\" in seq-kv"), "{words}");
-    let fresh = json!({"type": "read_ok", "value": 5});
+    let fresh = holds(5);
     let fresh = service_call(9, "n1", 29_500, json!({"type": "read", "key": "n0"}), fresh);
     let words = explanation_text(&run, &(journal.concat() + &fresh));
-    assert!(!words.contains("n1's last read"), "it has read again since: {words}");
+    assert!(!words.contains("n1's read of"), "it has read again since: {words}");
 }
 
 #[test]

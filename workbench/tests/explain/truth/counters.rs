@@ -1,6 +1,6 @@
 //! Checks the explanations of wrong sums.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use known_bad::counters::{
     AtService, Forgets, ForwardsOnce, ForwardsTwice, Gossiper, OneTooMany, ReadsThePast,
@@ -150,30 +150,33 @@ fn is_true(
     let arrived = |sent: &Message| sent.delivered.filter(|at| at.nanos() <= answered);
     match text("clue") {
         "altered" => {
-            let mut read: BTreeMap<&str, &Done> = BTreeMap::new();
-            for read_of in done.iter().filter(|done| done.node == reader && done.kind == "read") {
-                let is_later =
-                    read.get(&*read_of.key).is_none_or(|other| other.started <= read_of.started);
-                if is_later && read_of.replied.is_some_and(|replied| replied <= answered) {
-                    read.insert(&read_of.key, read_of);
+            let final_reads = facts.of("read").filter(|read| read.node == reader && read.is_final);
+            let asked = final_reads.map(|read| read.started.nanos()).min().unwrap();
+            let reads = done.iter().filter(|done| done.node == reader && done.kind == "read");
+            let reads = reads.filter(|read| read.replied.is_some_and(|at| at <= answered));
+            // Each key's reads for a final read or, if the node made none, each key's last read.
+            let any_fresh = reads.clone().any(|read| read.started >= asked);
+            let mut used: BTreeMap<&str, Vec<&Done>> = BTreeMap::new();
+            for read in reads.clone() {
+                let mut of_key = reads.clone().filter(|other| other.key == read.key);
+                if read.started >= asked
+                    || !any_fresh && of_key.all(|other| other.started <= read.started)
+                {
+                    used.entry(&read.key).or_default().push(read);
                 }
             }
-            // The node may also have read unrelated keys.
-            let last = number("at");
-            let sum: i64 = read.values().map(|done| done.value).sum();
-            let is_one = read.values().any(|done| done.value == number("read"));
-            let asked = facts.of("read").filter(|asked| asked.node == reader && asked.is_final);
-            let asked = asked.map(|asked| asked.started.nanos()).max().unwrap();
-            let fresh = read.values().filter(|done| done.started >= asked);
-            let is_fresh = fresh.map(|done| done.value).sum::<i64>() == number("read");
-            let is_last = read.values().any(|done| done.replied == Some(last));
-            (sum == number("read") || is_one || is_fresh)
-                && is_last
+            let mut sums = BTreeSet::from([0]);
+            for reads in used.values() {
+                let with_each_read = |sum: i64| reads.iter().map(move |read| sum + read.value);
+                sums = sums.into_iter().flat_map(with_each_read).collect();
+            }
+            sums.contains(&number("read"))
+                && used.values().flatten().any(|read| read.replied == Some(number("at")))
                 && returned == number("returned")
         }
         "disregarded" => {
             let forwarded = |is_by_name: bool| -> i64 {
-                let mut names = std::collections::BTreeSet::new();
+                let mut names = BTreeSet::new();
                 let all = facts.messages.iter().filter(|sent| {
                     sent.dest == reader && sent.src.starts_with('n') && arrived(sent).is_some()
                 });
@@ -242,7 +245,7 @@ fn is_true(
                 let all: Vec<_> =
                     deltas(node, to).into_iter().filter(|sent| arrived(sent).is_some()).collect();
                 let sum = all.iter().map(|sent| sent.body["delta"].as_i64().unwrap()).sum();
-                let mut names = std::collections::BTreeSet::new();
+                let mut names = BTreeSet::new();
                 let named = all.iter().filter(|sent| names.insert(sent.body["name"].to_string()));
                 let named = named.map(|sent| sent.body["delta"].as_i64().unwrap()).sum();
                 if sum == number("added") { sum } else { named }
@@ -303,7 +306,8 @@ fn is_true(
                 |done: &Done| (done.value, done.at, done.is_change()) == (value, at, wrote);
             let Some(quoted) = own.clone().find(|done| is_quoted(done)) else { return false };
             let is_last = own.clone().all(|done| done.started <= quoted.started);
-            let mut final_reads = facts.of("read").filter(|read| read.is_final);
+            let mut final_reads =
+                facts.of("read").filter(|read| read.node == reader && read.is_final);
             let is_for_a_final_read =
                 final_reads.any(|read| read.started.nanos() <= quoted.started);
             let (newest, _, since) = held(text("service"), text("key"), answered, None);
@@ -373,14 +377,12 @@ fn explanations_of_a_counter_in_a_service_are_true() {
 
 /// Both servers return exactly what they read.
 #[test]
-fn a_node_that_reads_for_several_clients_at_once_is_not_blamed_for_altering_a_value() {
-    let one_key = sentences(Program::of::<AtService<ReadsThePast>>(), "--concurrency 4n");
-    let mut clues = one_key.iter().filter(|line| !line.contains("final read"));
-    assert!(!one_key.is_empty() && clues.all(|line| line.contains("has held")), "{one_key:#?}");
-
-    let several_keys = sentences(Program::of::<KeyPerNode<0>>(), "--concurrency 4n");
-    let is_blamed = several_keys.iter().any(|line| line.contains("but returned"));
-    assert!(!several_keys.is_empty() && !is_blamed, "{several_keys:#?}");
+fn a_stale_read_is_found_if_a_node_reads_for_several_clients_at_once() {
+    for program in [Program::of::<AtService<ReadsThePast>>(), Program::of::<KeyPerNode<0>>()] {
+        let lines = sentences(program, "--concurrency 4n");
+        let mut clues = lines.iter().filter(|line| !line.contains("final read"));
+        assert!(!lines.is_empty() && clues.all(|line| line.contains("has held")), "{lines:#?}");
+    }
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //! The "reader" is the node that returned a wrong sum.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::iter;
+use std::{iter, mem};
 
 use super::adds::{Add, Adds};
 use super::clue::Clue;
@@ -14,6 +14,9 @@ use crate::time::Time;
 use crate::workload::causes::duplicated_cas::DuplicatedCas;
 use crate::workload::causes::service_requests::{Done, ServiceKey, ServiceRequest};
 use crate::workload::counter::check::WrongSum;
+
+/// How many different sums of a node's reads are compared with its answer.
+const MAX_SUMS: usize = 1_000;
 
 /// The history of every key in every service.
 #[derive(Default)]
@@ -86,8 +89,6 @@ impl Reset<'_> {
 pub struct ReaderView<'a> {
     keys: Vec<(&'a ServiceKey, KnownNumber, i64)>,
     answered: Time,
-    /// Whether the node read different values from one key during the request.
-    is_ambiguous: bool,
 }
 
 /// The position of the first reply that arrived, by the ID of its request. If the network duplicates a request, the
@@ -134,30 +135,42 @@ impl Keys {
         keys
     }
 
-    /// Infers which values the reader added up. Prefers values that it read while handling the client's request. If there
-    /// are none, uses the last value that it saw in each key.
-    /// Returns `None` if there are no values, or if any value is not a number.
+    /// Infers which values the reader added up. Prefers *fresh* values, which it read while handling the client's request,
+    /// and among them those whose sum is nearest to its answer. If there are none, uses the last value that it saw in each key.
+    /// Returns `None` if there are no values or too many combinations, or if any value is not a number.
     pub fn view(&self, wrong: &WrongSum) -> Option<ReaderView<'_>> {
         let (invoked, answered) = (wrong.invocation.time, wrong.completion.time);
         let is_fresh = |known: &KnownNumber| !known.wrote && known.sent >= invoked;
-        let mut is_ambiguous = false;
-        let mut known = vec![];
+        let mut seen = vec![];
         for (key, values) in self.known.get(&wrong.node)? {
-            let mut values = values.iter().filter(|known| known.replied <= answered);
-            // A node may read for several clients at once, and a read that timed out may be answered after its retry.
-            // So prefer a read that matches the node's answer, and then the request that was sent last.
-            let matches = |known: &KnownNumber| is_fresh(known) && known.value == Some(wrong.value);
-            let Some(used) = values.clone().max_by_key(|known| (matches(known), known.sent)) else {
-                continue;
-            };
-            is_ambiguous |= values.any(|other| is_fresh(other) && other.value != used.value);
-            known.push((key, *used));
+            let values = values.iter().copied().filter(|known| known.replied <= answered);
+            // A read that timed out may be answered after its retry, so go by the time of the request.
+            let Some(last) = values.clone().max_by_key(|known| known.sent) else { continue };
+            // A node may read for several clients at once, so any fresh value may be the one for this client.
+            seen.push((key, last, values.filter(is_fresh)));
         }
-        let any_fresh = known.iter().any(|(_, known)| is_fresh(known));
-        let seen = known.into_iter().filter(|(_, known)| !any_fresh || is_fresh(known));
-        let keys: Option<Vec<_>> =
-            seen.map(|(key, known)| Some((key, known, known.value?))).collect();
-        keys.filter(|keys| !keys.is_empty()).map(|keys| ReaderView { keys, answered, is_ambiguous })
+        let any_fresh = seen.iter().any(|(_, last, _)| is_fresh(last));
+        seen.retain(|(_, last, _)| !any_fresh || is_fresh(last));
+
+        // Each sum that one value from each key can make, with those values.
+        let mut sums = BTreeMap::from([(0_i128, vec![])]);
+        for (key, last, fresh) in seen {
+            let mut choices = BTreeMap::new();
+            for known in iter::once(last).chain(fresh) {
+                choices.insert(known.value?, known);
+            }
+            for (sum, keys) in mem::take(&mut sums) {
+                for (&value, &known) in &choices {
+                    let keys = [&keys[..], &[(key, known, value)]].concat();
+                    sums.insert(sum + i128::from(value), keys);
+                }
+            }
+            if sums.len() > MAX_SUMS {
+                return None;
+            }
+        }
+        let (_, keys) = sums.into_iter().min_by_key(|(sum, _)| sum.abs_diff(wrong.value.into()))?;
+        (!keys.is_empty()).then_some(ReaderView { keys, answered })
     }
 
     pub fn stale(&self, view: &ReaderView) -> Vec<Clue> {
@@ -384,9 +397,7 @@ impl ReaderView<'_> {
     /// A clue if the sum that the reader returned differs from the sum that it had read.
     pub fn altered(&self, returned: i64) -> Option<Clue> {
         let read = self.keys.iter().try_fold(0_i64, |sum, (.., value)| sum.checked_add(*value))?;
-        // Another combination of the reads may add up to the answer.
-        let has_other_sums = self.is_ambiguous && self.keys.len() > 1;
-        if read == returned || has_other_sums || self.keys.iter().any(|(_, known, _)| known.wrote) {
+        if read == returned || self.keys.iter().any(|(_, known, _)| known.wrote) {
             return None;
         }
         let at = self.keys.iter().map(|(_, known, _)| known.replied).max()?;

@@ -84,10 +84,10 @@ struct Diagnosis {
 }
 
 impl Diagnosis {
-    /// Whether both reads returned the same sum, for the same known reason.
+    /// Whether both reads returned the same sum for the same reason. If the reason is unknown, the node must be the same.
     fn has_same_cause(&self, other: &Diagnosis) -> bool {
         let has_cause = !self.read.clues.is_empty() || !self.causes.is_empty();
-        has_cause
+        (has_cause || self.read.nodes[0].0 == other.read.nodes[0].0)
             && self.read.value == other.read.value
             && self.read.clues == other.read.clues
             && self.causes == other.causes
@@ -201,11 +201,11 @@ impl<'a> Trail<'a> {
             &[&altered, &stale],
             &[&altered, &miscounted, &stale],
         ];
-        for combination in combinations {
-            let clues = combination.concat();
-            if results.is_accounted_for(wrong.value, &clues) {
-                return clues;
-            }
+        // Other unread keys may be no part of the sum, such as those that nodes write only to synchronise.
+        let one_unread = unread.chunks(1).flat_map(|key| [key.to_vec(), [key, &stale].concat()]);
+        let mut candidates = combinations.iter().map(|clues| clues.concat()).chain(one_unread);
+        if let Some(clues) = candidates.find(|clues| results.is_accounted_for(wrong.value, clues)) {
+            return clues;
         }
 
         // No set of clues fits exactly. Report lost updates and stale reads anyway, because they did happen.
