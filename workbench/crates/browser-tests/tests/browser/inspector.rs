@@ -11,6 +11,7 @@ crate::tests![
     state_that_is_recorded_once_per_instant_says_so,
     the_inspector_shows_state_disk_and_log_lines_and_covers_nothing,
     a_violation_is_marked_from_the_message_that_completes_it,
+    simultaneous_operations_of_a_violation_each_show_their_own_reply,
     cards_wrap_ballots_and_maps_instead_of_truncating_them,
 ];
 
@@ -141,6 +142,26 @@ async fn a_violation_is_marked_from_the_message_that_completes_it(browser: &Brow
     press(&page, "v").await?;
     assert_eq!(card(&page, "n0").await?[0], "violation: committed a term-1 entry at index 1");
     assert_eq!(card(&page, "n1").await?[0], "violation: committed a term-2 entry at index 1");
+    page.close().await
+}
+
+async fn simultaneous_operations_of_a_violation_each_show_their_own_reply(
+    browser: &Browser,
+) -> Result<()> {
+    let mut trace = empty_trace(1);
+    trace["shapes"] = json!([
+        [["type", "generate"], ["msg_id"]],
+        [["type", "generate_ok"], ["in_reply_to"], ["id"]],
+    ]);
+    (trace["routes"], trace["route"]) = (json!([[-1, 0, 0], [0, -1, 1]]), json!([0, 1, 0, 1]));
+    (trace["ended"], trace["flight"]) = (json!([5000, 0, 0, 0]), json!([0, 0, 0, 0]));
+    (trace["fate"], trace["fields"]) = (json!("dddd"), json!([1, 1, "a", 2, 2, "b"]));
+    let mark = json!({"node": 0, "at": 5000, "invoked": 5000});
+    trace["violation"] = json!({"marks": [mark, mark]});
+    let page = open_trace(browser, LAPTOP, &trace).await?;
+    press(&page, "v").await?;
+    let rows = ["a", "b"].map(|id| format!("violation: generate →\u{a0}{id}"));
+    assert_eq!(card(&page, "n0").await?[..2], rows);
     page.close().await
 }
 
