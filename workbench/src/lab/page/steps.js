@@ -56,11 +56,15 @@ const replyInWords = (reply) => {
 
 const withErrorNames = (text) => text.replace(/\berror (\d+)\b/g, (_, code) => errorName(Number(code)));
 
+/** In a sentence, an error's name needs quotation marks. It also replaces the name that may follow the code. */
+const withQuotedErrorNames = (text) => text.replace(/\berror (\d+)\b(?: \([a-z-]+\))?/g,
+  (whole, code) => (ERROR_NAMES.has(Number(code)) ? `error "${errorName(Number(code))}"` : whole));
+
 /** A sentence of the workbench in the notation of the picture. What it quotes stays exact. */
 const inLabNotation = (sentence, trace) => {
   const named = (text, cut) => (cut.sides.includes(" | ") ? text
     : text.replaceAll(`the partition ${cut.sides}`, `the cut ${linksInWords(trace.linksCutBy(cut))}`));
-  const rewrite = (text) => (trace?.partitions ?? []).reduce(named, withErrorNames(text))
+  const rewrite = (text) => (trace?.partitions ?? []).reduce(named, withQuotedErrorNames(text))
     .replaceAll(" -> ", " → ").replace(/\bcas (\S+) to /g, "cas from $1 to ");
   return sentence.split(/("[^"]*")/).map((part, at) => (at % 2 ? part : rewrite(part))).join("");
 };
