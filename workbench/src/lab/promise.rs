@@ -48,9 +48,7 @@ fn general_guarantee(finding: Finding) -> Option<&'static str> {
         Finding::MALFORMED_REPLIES => {
             "Each reply has the type and fields that the protocol requires"
         }
-        Finding::ODD_READS => {
-            "A read returns only values that clients have sent, and each only once"
-        }
+        Finding::ODD_READS => "A read returns only values that clients have sent",
         Finding("failed-final-reads") => "After the faults, every node answers a read",
         Finding("false-errors") => "Each error reply is true",
         Finding("never-sent") => "A poll returns only messages that clients have sent",
