@@ -24,6 +24,7 @@ use crate::custom::registry::workload_of;
 use crate::options::Options;
 use crate::output::run_info::RunInfo;
 use crate::report::message_window::{MessageWindow, Window};
+use crate::report::page::numbers::protocol_violations;
 use crate::report::page::verdict::VerdictWords;
 use crate::report::replay::trace::{in_order, trace};
 use crate::run::FinishedRun;
@@ -151,6 +152,10 @@ pub(super) fn verdict(run: &FinishedRun) -> LabVerdict {
     let VerdictWords { sign, headline, mut points, details } =
         VerdictWords::new(&run.info, run.results.as_ref());
     points.insert(0, plain_headline(run).unwrap_or(headline));
+    let violations = run.results.iter().flat_map(protocol_violations).take(EXPLAINED);
+    points.extend(
+        violations.map(|[node, _, problem, example]| format!("From {node}: {example} ({problem})")),
+    );
     LabVerdict { kind: sign.class.to_owned(), points, details }
 }
 

@@ -95,14 +95,14 @@ fn text_from_nodes_never_becomes_markup() {
 }
 
 #[test]
-fn protocol_violations_are_listed_with_the_section_that_shows_them() {
+fn each_kind_of_protocol_violation_is_listed() {
     let mut stored = Stored::new();
     fill(&mut stored, "echo", &["plain"]);
     let points = text(&Html::parse_document(&stored.page()), ".points");
     for point in [
-        "Some replies did not fit the workload: see Protocol violations",
-        "Some lines on stdout were not valid messages: see Protocol violations",
-        "Clients got replies that no request was waiting for: see Protocol violations",
+        "Some replies did not fit the workload",
+        "Some lines on stdout were not valid messages",
+        "Clients got replies that no request was waiting for",
     ] {
         assert!(points.contains(point), "{points}");
     }

@@ -125,12 +125,12 @@ fn evidence_of<const BUG: u8>(scenario: ScenarioFile) -> Evidence {
 }
 
 fn banner<const BUG: u8>(settings: &str) -> Json {
-    banner_of::<BUG>(scenario::<BUG>(settings))
+    lab_run::<BUG>(scenario::<BUG>(settings))["promise"].take()
 }
 
-fn banner_of<const BUG: u8>(scenario: ScenarioFile) -> Json {
+fn lab_run<const BUG: u8>(scenario: ScenarioFile) -> Json {
     let experiment = Experiment::read(scenario).unwrap();
-    json!(LabRun::of(&Program::of::<Pair<BUG>>(), &experiment).unwrap())["promise"].take()
+    json!(LabRun::of(&Program::of::<Pair<BUG>>(), &experiment).unwrap())
 }
 
 #[track_caller]
@@ -223,7 +223,9 @@ fn the_lab_does_not_blame_the_consistency_model_for_a_wrong_reply() {
             { at = 2, node = 'n1', op = 'txn', value = [['append', 2, 3], ['r', 3]] }]";
     let scenario = || ScenarioFile::new("the scenario", steps);
     let malformed = "Each reply has the type and fields that the protocol requires.";
-    assert_eq!(banner_of::<MALFORMED_REPLY>(scenario()), malformed);
+    let run = lab_run::<MALFORMED_REPLY>(scenario());
+    assert_eq!(run["promise"], malformed);
+    assert_contains(&run["verdict"]["points"].to_string(), &["From n", "txn_ok"]);
     let unwritten = "A read returns only values that clients have written.";
-    assert_eq!(banner_of::<UNWRITTEN_VALUE>(scenario()), unwritten);
+    assert_eq!(lab_run::<UNWRITTEN_VALUE>(scenario())["promise"], unwritten);
 }

@@ -6,7 +6,7 @@
 pub(crate) mod bars;
 mod history;
 mod logs;
-mod numbers;
+pub(crate) mod numbers;
 pub(crate) mod verdict;
 
 use std::borrow::Cow;

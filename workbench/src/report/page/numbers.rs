@@ -188,12 +188,13 @@ fn whole(time: Time) -> String {
     time.to_string().replace(' ', "\u{a0}")
 }
 
-/// The table of protocol violations: malformed or unexpected replies, invalid lines, and unexpected values in reads.
-fn violations(results: &Results) -> Table {
+/// The protocol violations: malformed or unexpected replies, invalid lines, and unexpected values in reads. Each has a
+/// node, a count, the first problem and the first example.
+pub(crate) fn protocol_violations(results: &Results) -> Vec<[String; 4]> {
     let text = |text: &str| truncate(text, MAX_LINE_CHARS);
     let mut rows = vec![];
     for Exception { count, message, f, node, body } in &results.exceptions {
-        rows.push(vec![text(node), format!("{count} to {f}"), text(message), text(body)]);
+        rows.push([text(node), format!("{count} to {f}"), text(message), text(body)]);
     }
     let lines =
         [(&results.invalid_output, "not valid"), (&results.unexpected_replies, "unexpected")];
@@ -201,7 +202,7 @@ fn violations(results: &Results) -> Table {
         for InvalidOutputOf { node, count, first } in of_nodes {
             let (reason, line) =
                 first.first().map_or(("", ""), |first| (&first.reason, &first.line));
-            rows.push(vec![text(node), format!("{count} {what}"), text(reason), text(line)]);
+            rows.push([text(node), format!("{count} {what}"), text(reason), text(line)]);
         }
     }
     let values = results.workload.values();
@@ -217,10 +218,15 @@ fn violations(results: &Results) -> Table {
         ] {
             if let Some(first) = values.first() {
                 let count = counted(values.len(), "value");
-                rows.push(vec![text(node), count, what.into(), text(&first.to_string())]);
+                rows.push([text(node), count, what.into(), text(&first.to_string())]);
             }
         }
     }
+    rows
+}
+
+fn violations(results: &Results) -> Table {
+    let mut rows: Vec<_> = protocol_violations(results).into_iter().map(Vec::from).collect();
     let count = rows.len();
     rows.truncate(MAX_LISTED);
     Table {

@@ -81,7 +81,7 @@ pub(crate) fn points(results: &Results) -> Vec<String> {
         ),
     ];
     let violations = violations.into_iter().filter(|(is_there, _)| *is_there);
-    points.extend(violations.map(|(_, words)| format!("{words}: see Protocol violations")));
+    points.extend(violations.map(|(_, words)| words.to_owned()));
     points
 }
 
