@@ -210,12 +210,14 @@ fn an_altered_sum_is_compared_with_the_nearest_of_the_nodes_reads() {
 }
 
 #[test]
-fn an_unread_key_is_named_although_other_unread_keys_are_no_part_of_the_sum() {
-    let (run, stored) = stores_2_and_then_3(0);
-    let others = service_call(5, "n0", 22, write("sync-n0", 77), done())
-        + &service_call(7, "n1", 30_000, json!({"type": "read", "key": "n1"}), none());
+fn an_unread_key_is_not_blamed_just_because_it_equals_the_shortfall() {
+    let (mut run, stored) = stores_2_and_then_3(3);
+    add(&mut run, 30, 0, 1);
+    let others = service_call(5, "n0", 22, write("sync-n0", 1), done())
+        + &service_call(7, "n2", 23, write("sync-n2", 77), done())
+        + &service_call(9, "n1", 30_000, read_sum(), holds(3));
     let text = explanation_text(&run, &(stored + &others));
-    assert!(text.contains("never read \"sum\"") && !text.contains("sync-n0"), "{text}");
+    assert!(!text.contains("never read"), "{text}");
 }
 
 #[test]

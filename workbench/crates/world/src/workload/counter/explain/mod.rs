@@ -201,11 +201,11 @@ impl<'a> Trail<'a> {
             &[&altered, &stale],
             &[&altered, &miscounted, &stale],
         ];
-        // Other unread keys may be no part of the sum, such as those that nodes write only to synchronise.
-        let one_unread = unread.chunks(1).flat_map(|key| [key.to_vec(), [key, &stale].concat()]);
-        let mut candidates = combinations.iter().map(|clues| clues.concat()).chain(one_unread);
-        if let Some(clues) = candidates.find(|clues| results.is_accounted_for(wrong.value, clues)) {
-            return clues;
+        for combination in combinations {
+            let clues = combination.concat();
+            if results.is_accounted_for(wrong.value, &clues) {
+                return clues;
+            }
         }
 
         // No set of clues fits exactly. Report lost updates and stale reads anyway, because they did happen.
