@@ -154,7 +154,7 @@ pub(super) fn verdict(run: &FinishedRun) -> LabVerdict {
     points.insert(0, plain_headline(run).unwrap_or(headline));
     let violations = run.results.iter().flat_map(protocol_violations).take(EXPLAINED);
     points.extend(
-        violations.map(|[node, _, problem, example]| format!("From {node}: {example} ({problem})")),
+        violations.map(|[node, _, problem, example]| format!("From {node} ({problem}): {example}")),
     );
     LabVerdict { kind: sign.class.to_owned(), points, details }
 }

@@ -66,7 +66,7 @@ const inLabNotation = (sentence, trace) => {
     : text.replaceAll(`the partition ${cut.sides}`, `the cut ${linksInWords(trace.linksCutBy(cut))}`));
   const rewrite = (text) => (trace?.partitions ?? []).reduce(named, withQuotedErrorNames(text))
     .replaceAll(" -> ", " → ").replace(/\bcas (\S+) to /g, "cas from $1 to ");
-  return sentence.split(/("[^"]*")/).map((part, at) => (at % 2 ? part : rewrite(part))).join("");
+  return sentence.split(/("(?:[^"\\]|\\.)*")/).map((part, at) => (at % 2 ? part : rewrite(part))).join("");
 };
 
 const operationInWords = (step, run) => {
