@@ -50,12 +50,25 @@ pub(crate) struct Symptom {
     /// The operation's invocation time. `None` for a claim or a crash.
     pub invoked: Option<Time>,
     pub at: Time,
+    /// How many operations with the same node and times ended before this one.
+    pub rank: usize,
 }
 
 impl Symptom {
-    fn of((operation, invoked, completed): Pair) -> Symptom {
-        let at = completed.unwrap_or(invoked).time;
-        Symptom { node: operation.node, invoked: Some(invoked.time), at }
+    fn of(history: &History, pair: Pair) -> Symptom {
+        let place = |(operation, invoked, completed): Pair| {
+            (operation.node, invoked.time, completed.unwrap_or(invoked).time)
+        };
+        let end = pair.0.completed.unwrap_or(0);
+        let earlier =
+            history.pairs().filter(|(other, ..)| other.completed.is_some_and(|index| index < end));
+        let rank = earlier.filter(|&other| place(other) == place(pair)).count();
+        let (node, invoked, at) = place(pair);
+        Symptom { node, invoked: Some(invoked), at, rank }
+    }
+
+    fn without_operation(node: usize, at: Time) -> Symptom {
+        Symptom { node, invoked: None, at, rank: 0 }
     }
 
     /// Whether the symptom's node is the sender or the receiver of `message`.
@@ -146,7 +159,8 @@ impl FirstViolation {
     }
 
     pub fn symptoms(&self, info: &RunInfo, history: &History) -> Vec<Symptom> {
-        self.symptoms_with(self.operations(info, history).into_iter().map(Symptom::of).collect())
+        let operations = self.operations(info, history).into_iter();
+        self.symptoms_with(operations.map(|pair| Symptom::of(history, pair)).collect())
     }
 
     /// Chooses what a replay highlights. If a value was lost, highlights the nodes whose last read is missing it.
@@ -159,18 +173,18 @@ impl FirstViolation {
                     && !is_in_focus(&self.focus.messages, node, invoked, completed)
             };
             let mut final_reads: Vec<_> =
-                history.pairs().filter(reveals).map(Symptom::of).collect();
+                history.pairs().filter(reveals).map(|pair| Symptom::of(history, pair)).collect();
             final_reads.sort_compact_by_key(|read| read.at);
             return Evidence { symptoms: self.symptoms(info, history), missing: None, final_reads };
         };
         let mut last_reads = vec![None; info.nodes.count()];
-        for (operation, invoked, completed) in history.pairs() {
-            if let Some(Event { value: Value::Set(values), time, .. }) = completed {
-                let read = Symptom { node: operation.node, invoked: Some(invoked.time), at: *time };
+        for read @ (operation, _, completed) in history.pairs() {
+            if let Some(Event { value: Value::Set(values), .. }) = completed {
                 last_reads[operation.node] = (!values.contains(value)).then_some(read);
             }
         }
-        let symptoms = self.symptoms_with(last_reads.into_iter().flatten().collect());
+        let last_reads = last_reads.into_iter().flatten().map(|read| Symptom::of(history, read));
+        let symptoms = self.symptoms_with(last_reads.collect());
         Evidence { symptoms, missing: Some(value), final_reads: vec![] }
     }
 
@@ -193,16 +207,17 @@ impl FirstViolation {
         let last = symptoms.last().map_or(Time::MAX, |symptom| symptom.at);
         for (name, time) in self.suspects.iter().filter(|(_, time)| *time > last).take(ENDS) {
             let at = info.end.min(*time);
-            symptoms.extend(info.nodes.place(name).map(|node| Symptom { node, invoked: None, at }));
+            symptoms
+                .extend(info.nodes.place(name).map(|node| Symptom::without_operation(node, at)));
         }
         symptoms
     }
 
     /// Returns the given symptoms together with the violation's claims and crash, in time order.
     pub fn symptoms_with(&self, mut operations: Vec<Symptom>) -> Vec<Symptom> {
-        let of_event =
-            |&NodeEvent { node, at, .. }: &NodeEvent| Symptom { node, invoked: None, at };
-        operations.extend(self.events.iter().map(of_event));
+        operations.extend(
+            self.events.iter().map(|event| Symptom::without_operation(event.node, event.at)),
+        );
         operations.sort_compact_by_key(|symptom| symptom.at);
         operations
     }

@@ -229,3 +229,14 @@ fn the_lab_does_not_blame_the_consistency_model_for_a_wrong_reply() {
     let unwritten = "A read returns only values that clients have written.";
     assert_eq!(lab_run::<UNWRITTEN_VALUE>(scenario())["promise"], unwritten);
 }
+
+#[test]
+fn simultaneous_operations_have_different_marks() {
+    let steps = "workload = 'txn-list-append'\nnode-count = 2
+        steps = [{ at = 1, node = 'n1', op = 'txn', value = [['append', 1, 2]] },
+            { at = 1, node = 'n1', op = 'txn', value = [['append', 1, 3]] }]";
+    let run = lab_run::<UNSUPPORTED>(ScenarioFile::new("the scenario", steps));
+    let mark = json!({"node": 1, "at": 10_000, "invoked": 10_000});
+    let second = json!({"node": 1, "at": 10_000, "invoked": 10_000, "rank": 1});
+    assert_eq!(run["trace"]["violation"]["marks"], json!([mark, second]));
+}

@@ -107,7 +107,7 @@ fn with_causes(
         let Direction::Request(Endpoint::Node(node)) = request.part else { return None };
         let reply = own.iter().find(|reply| reply.answers(request));
         let at = reply.map_or(request.sent + UNANSWERED, |reply| reply.sent);
-        Some(Symptom { node, invoked: Some(request.sent), at })
+        Some(Symptom { node, invoked: Some(request.sent), at, rank: 0 })
     };
     let symptoms = violation.symptoms_with(own.iter().filter_map(symptom).collect());
     // If the violation is about specific requests, omit other client messages. Otherwise, any request may be the cause.

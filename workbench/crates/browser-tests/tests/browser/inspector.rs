@@ -11,7 +11,7 @@ crate::tests![
     state_that_is_recorded_once_per_instant_says_so,
     the_inspector_shows_state_disk_and_log_lines_and_covers_nothing,
     a_violation_is_marked_from_the_message_that_completes_it,
-    simultaneous_operations_of_a_violation_each_show_their_own_reply,
+    a_mark_shows_its_own_operation_among_simultaneous_ones,
     cards_wrap_ballots_and_maps_instead_of_truncating_them,
 ];
 
@@ -145,9 +145,7 @@ async fn a_violation_is_marked_from_the_message_that_completes_it(browser: &Brow
     page.close().await
 }
 
-async fn simultaneous_operations_of_a_violation_each_show_their_own_reply(
-    browser: &Browser,
-) -> Result<()> {
+async fn a_mark_shows_its_own_operation_among_simultaneous_ones(browser: &Browser) -> Result<()> {
     let mut trace = empty_trace(1);
     trace["shapes"] = json!([
         [["type", "generate"], ["msg_id"]],
@@ -156,12 +154,10 @@ async fn simultaneous_operations_of_a_violation_each_show_their_own_reply(
     (trace["routes"], trace["route"]) = (json!([[-1, 0, 0], [0, -1, 1]]), json!([0, 1, 0, 1]));
     (trace["ended"], trace["flight"]) = (json!([5000, 0, 0, 0]), json!([0, 0, 0, 0]));
     (trace["fate"], trace["fields"]) = (json!("dddd"), json!([1, 1, "a", 2, 2, "b"]));
-    let mark = json!({"node": 0, "at": 5000, "invoked": 5000});
-    trace["violation"] = json!({"marks": [mark, mark]});
+    trace["violation"] = json!({"marks": [{"node": 0, "at": 5000, "invoked": 5000, "rank": 1}]});
     let page = open_trace(browser, LAPTOP, &trace).await?;
     press(&page, "v").await?;
-    let rows = ["a", "b"].map(|id| format!("violation: generate →\u{a0}{id}"));
-    assert_eq!(card(&page, "n0").await?[..2], rows);
+    assert_eq!(card(&page, "n0").await?[0], "violation: generate →\u{a0}b");
     page.close().await
 }
 

@@ -5,7 +5,7 @@
 
 /**
  * A mark as a trace stores it, with times in seconds.
- * @typedef {{ node: number, at: number, invoked?: number, claim?: [string, string] }} StoredMark
+ * @typedef {{ node: number, at: number, invoked?: number, rank?: number, claim?: [string, string] }} StoredMark
  *
  * `after` is the message of its instant that completes a mark.
  * @typedef {{ node: number, at: number, after: number, text: string }} ViolationMark
@@ -35,30 +35,26 @@ const claimText = (name, [key, value]) => {
 };
 
 /**
- * The reply that ends a marked operation or, if it has none, its request. Operations can have the same node and times, so
- * the requests of earlier marks are `taken`.
- * @type {(trace: PlayerTrace, node: number, invoked: number, at: number, taken: Set<number>) => number | undefined}
+ * The reply that ends a marked operation or, if it has none, its request.
+ * @type {(trace: PlayerTrace, node: number, invoked: number, at: number, rank: number) => number | undefined}
  */
-const findExchange = (trace, node, invoked, at, taken) => {
+const findExchange = (trace, node, invoked, at, rank) => {
   const near = (/** @type {number} */ time) => trace.endedBetween(time - TIME_TOLERANCE, time + TIME_TOLERANCE);
   const error = (/** @type {number} */ request) => Math.abs(trace.sent[request] - invoked);
   const isMarked = (/** @type {number} */ request) =>
     trace.src[request] < 0 &&
     trace.dest[request] === node &&
     !trace.isSetup(request) &&
-    !taken.has(request) &&
     error(request) <= TIME_TOLERANCE;
   const replies = near(at).filter((reply) => isMarked(trace.request[reply]));
-  const [reply] = replies.sort((one, other) => error(trace.request[one]) - error(trace.request[other]));
-  const request = reply === undefined ? near(invoked).find(isMarked) : trace.request[reply];
-  if (request !== undefined) taken.add(request);
-  return reply ?? request;
+  replies.sort((one, other) => error(trace.request[one]) - error(trace.request[other]));
+  return replies[rank] ?? near(invoked).find(isMarked);
 };
 
-/** @type {(trace: PlayerTrace, mark: StoredMark, taken: Set<number>, missing?: number) => ViolationMark} */
-const readMark = (trace, { node, at, invoked, claim }, taken, missing) => {
+/** @type {(trace: PlayerTrace, mark: StoredMark, missing?: number) => ViolationMark} */
+const readMark = (trace, { node, at, invoked, rank = 0, claim }, missing) => {
   if (invoked !== undefined) {
-    const exchange = findExchange(trace, node, invoked, at, taken);
+    const exchange = findExchange(trace, node, invoked, at, rank);
     const isReply = exchange !== undefined && trace.dest[exchange] < 0;
     const mark = { node, at, after: isReply && trace.ended[exchange] === at ? exchange : -1 };
     if (missing !== undefined) return { ...mark, text: `read is missing value ${missing}` };
@@ -78,8 +74,7 @@ const readMark = (trace, { node, at, invoked, claim }, taken, missing) => {
 
 /** @type {(trace: PlayerTrace, stored: StoredMark[], missing?: number) => Violation} */
 const readViolation = (trace, stored, missing) => {
-  const taken = new Set();
-  const marks = stored.map((mark) => readMark(trace, mark, taken, missing));
+  const marks = stored.map((mark) => readMark(trace, mark, missing));
   const { at } = marks[marks.length - 1];
   const index = ENTRY_CLAIM.exec(stored.find(({ claim }) => claim)?.claim?.[0] ?? "")?.[1];
   return {

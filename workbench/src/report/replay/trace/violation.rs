@@ -4,11 +4,13 @@
 //!
 //! | mark | additional field |
 //! |---|---|
-//! | the end of an operation | `invoked`, the time of its request |
+//! | the end of an operation | `invoked`, the time of its request; and `rank`, if that many operations with the same node and times ended earlier |
 //! | one of two conflicting claims about a key's value | `claim`, the key and the value, both as text |
 //! | a crash | none |
 //!
 //! If the violation is that reads didn't return a value, the field `missing` holds that value.
+
+use std::num::NonZeroUsize;
 
 use serde::Serialize;
 use world::time::Time;
@@ -31,6 +33,8 @@ struct TraceMark {
     #[serde(skip_serializing_if = "Option::is_none")]
     invoked: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    rank: Option<NonZeroUsize>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     claim: Option<[String; 2]>,
 }
 
@@ -46,12 +50,13 @@ impl TraceViolation {
             let texts = conflict.shown_values().map(|value| [conflict.shown_key(), value]);
             claims.extend(conflict.claims.iter().zip(texts));
         }
-        let mark = |&Symptom { node, invoked, at }: &Symptom| {
+        let mark = |&Symptom { node, invoked, at, rank }: &Symptom| {
             let index = claims.iter().position(|(claim, _)| {
                 invoked.is_none() && claim.time == at && claim.node == info.nodes[node]
             });
             let claim = index.map(|index| claims.remove(index).1);
-            TraceMark { node, at: units(at), invoked: invoked.map(units), claim }
+            let rank = NonZeroUsize::new(rank);
+            TraceMark { node, at: units(at), invoked: invoked.map(units), rank, claim }
         };
         let is_inside = (window.from..=to).contains(&symptoms.last()?.at);
         let final_reads = final_reads.iter().filter(|read| read.at <= to);
