@@ -210,14 +210,25 @@ fn an_altered_sum_is_compared_with_the_nearest_of_the_nodes_reads() {
 }
 
 #[test]
-fn an_unread_key_is_not_blamed_just_because_it_equals_the_shortfall() {
-    let (mut run, stored) = stores_2_and_then_3(3);
-    add(&mut run, 30, 0, 1);
-    let others = service_call(5, "n0", 22, write("sync-n0", 1), done())
-        + &service_call(7, "n2", 23, write("sync-n2", 77), done())
-        + &service_call(9, "n1", 30_000, read_sum(), holds(3));
+fn an_unread_key_is_named_although_other_unread_keys_are_no_part_of_the_sum() {
+    let (run, stored) = stores_2_and_then_3(0);
+    let others = service_call(5, "n0", 22, write("sync-n0", 77), done())
+        + &service_call(7, "n1", 30_000, json!({"type": "read", "key": "n1"}), none());
     let text = explanation_text(&run, &(stored + &others));
-    assert!(!text.contains("never read"), "{text}");
+    assert!(text.contains("never read \"sum\"") && !text.contains("sync-n0"), "{text}");
+}
+
+#[test]
+fn an_unread_key_is_not_blamed_just_because_it_equals_the_shortfall() {
+    let mut run = Run::new();
+    add_together(&mut run, 10..15, &[(0, 1), (3, 1)]);
+    final_read(&mut run, 0, 1);
+    let journal =
+        exchanges(&[("n0", finds(0)), ("n0", finds(0)), ("n0", sets(1)), ("n0", sets(1))])
+            + &service_call(20, "n0", 30_000, write("sync", 1), done())
+            + &service_call(22, "n0", 30_000, read_sum(), holds(1));
+    let text = explanation_text(&run, &journal).replace("\n    ", " ");
+    assert!(text.contains("+1 was lost") && !text.contains("never read"), "{text}");
 }
 
 #[test]

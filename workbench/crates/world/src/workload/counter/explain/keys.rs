@@ -190,17 +190,19 @@ impl Keys {
         stale.collect()
     }
 
-    /// A clue for each key that `reader` never read, although it read other keys of that service.
-    pub fn unread(&self, reader: &str, view: &ReaderView) -> Vec<Clue> {
+    /// A clue for each key that `reader` never read, although it read other keys of that service. A key counts only if it
+    /// was last written during an add, because nodes also write keys just to make their reads fresh.
+    pub fn unread(&self, reader: &str, view: &ReaderView, adds: &Adds) -> Vec<Clue> {
         let is_unread = |key: &ServiceKey| {
             !self.requested.contains(&(reader.to_owned(), key.clone()))
                 && view.keys.iter().any(|(other, ..)| other.0 == key.0)
         };
         let unread = self.keys.iter().filter(|(key, _)| is_unread(key));
         let held = unread.filter_map(|(key, held)| {
-            let HeldNumber { value, since, .. } = held.at(view.answered)?;
+            let HeldNumber { value, by, since } = held.at(view.answered)?;
+            let is_from_add = adds.get(by.as_str())?.iter().any(|add| add.is_open(*since, *since));
             let (service, name) = (key.0.clone(), key.1.to_string());
-            let value = value.filter(|value| *value != 0)?;
+            let value = value.filter(|value| is_from_add && *value != 0)?;
             Some(Clue::LeftOut { service, key: name, value, since: *since })
         });
         held.collect()

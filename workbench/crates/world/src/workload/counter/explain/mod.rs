@@ -188,7 +188,7 @@ impl<'a> Trail<'a> {
     ) -> Vec<Clue> {
         let altered = Vec::from_iter(view.altered(wrong.value));
         let stale = self.keys.stale(view);
-        let unread = self.keys.unread(&wrong.node, view);
+        let unread = self.keys.unread(&wrong.node, view, &self.adds);
         let miscounted = self.keys.miscounted(view, &self.adds);
 
         let combinations: [&[&[Clue]]; 8] = [
