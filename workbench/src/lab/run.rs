@@ -57,6 +57,8 @@ pub struct LabRun {
     end: f64,
     /// Warnings that the run may not reflect how the nodes really behave.
     caveats: Vec<String>,
+    /// What nodes sent against the protocol. It quotes the nodes, so the page doesn't rewrite it in the lab's notation.
+    protocol_violations: Vec<String>,
     replies: Vec<LabReply>,
     why: Vec<LabReason>,
 }
@@ -129,10 +131,16 @@ impl LabRun {
             examples: examples(&options),
             end: end.seconds(),
             caveats: caveats.iter().map(ToString::to_string).collect(),
+            protocol_violations: protocol_violations_in_words(run),
             replies: replies(run),
             why,
         })
     }
+}
+
+fn protocol_violations_in_words(run: &FinishedRun) -> Vec<String> {
+    let rows = run.results.iter().flat_map(protocol_violations).take(EXPLAINED);
+    rows.map(|[node, _, problem, example]| format!("From {node}: {example} ({problem})")).collect()
 }
 
 /// Computes `LabRun::examples`.
@@ -152,10 +160,6 @@ pub(super) fn verdict(run: &FinishedRun) -> LabVerdict {
     let VerdictWords { sign, headline, mut points, details } =
         VerdictWords::new(&run.info, run.results.as_ref());
     points.insert(0, plain_headline(run).unwrap_or(headline));
-    let violations = run.results.iter().flat_map(protocol_violations).take(EXPLAINED);
-    points.extend(
-        violations.map(|[node, _, problem, example]| format!("From {node} ({problem}): {example}")),
-    );
     LabVerdict { kind: sign.class.to_owned(), points, details }
 }
 

@@ -225,7 +225,7 @@ fn the_lab_does_not_blame_the_consistency_model_for_a_wrong_reply() {
     let malformed = "Each reply has the type and fields that the protocol requires.";
     let run = lab_run::<MALFORMED_REPLY>(scenario());
     assert_eq!(run["promise"], malformed);
-    assert_contains(&run["verdict"]["points"].to_string(), &["From n", "txn_ok"]);
+    assert_contains(&run["protocol_violations"].to_string(), &["From n", "txn_ok"]);
     let unwritten = "A read returns only values that clients have written.";
     assert_eq!(lab_run::<UNWRITTEN_VALUE>(scenario())["promise"], unwritten);
 }

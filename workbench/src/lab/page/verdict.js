@@ -20,7 +20,7 @@ class VerdictView {
   }
 
   /** `notes` are sentences that go below the explanation. */
-  show({ promise, verdict, trace, violationAt, why = [], caveats = [] }, notes = []) {
+  show({ promise, verdict, trace, violationAt, why = [], caveats = [], protocol_violations = [] }, notes = []) {
     const { kind, points: [headline, ...points], details } = verdict;
     const sentence = (words) => asSentence(inLabNotation(words, trace));
     const guarantee = make("p", { class: "lab-guarantee" }, make("b", {}, "Guarantee: "), promise);
@@ -38,6 +38,7 @@ class VerdictView {
       ...(others.length ? [make("details", {}, summary, ...others.flat())] : []),
       ...(details ? [make("pre", {}, details)] : []),
       ...[...(why.length ? [] : points), ...caveats].map((words) => make("p", {}, sentence(words))),
+      ...protocol_violations.map((words) => make("p", {}, words)),
       ...notes.map((words) => make("p", { class: "lab-small" }, words)),
     );
     this.why.hidden = !this.why.firstChild;
