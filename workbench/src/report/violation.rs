@@ -50,21 +50,18 @@ pub(crate) struct Symptom {
     /// The operation's invocation time. `None` for a claim or a crash.
     pub invoked: Option<Time>,
     pub at: Time,
-    /// How many operations with the same node and times ended before this one.
+    /// How many operations were invoked before this one, at the same node and in the same instant.
     pub rank: usize,
 }
 
 impl Symptom {
-    fn of(history: &History, pair: Pair) -> Symptom {
-        let place = |(operation, invoked, completed): Pair| {
-            (operation.node, invoked.time, completed.unwrap_or(invoked).time)
-        };
-        let end = pair.0.completed.unwrap_or(0);
-        let earlier =
-            history.pairs().filter(|(other, ..)| other.completed.is_some_and(|index| index < end));
-        let rank = earlier.filter(|&other| place(other) == place(pair)).count();
-        let (node, invoked, at) = place(pair);
-        Symptom { node, invoked: Some(invoked), at, rank }
+    fn of(history: &History, (operation, invoked, completed): Pair) -> Symptom {
+        let earlier = history.pairs().take_while(|(other, ..)| other.invoked < operation.invoked);
+        let rank = earlier
+            .filter(|(other, start, _)| other.node == operation.node && start.time == invoked.time)
+            .count();
+        let at = completed.unwrap_or(invoked).time;
+        Symptom { node: operation.node, invoked: Some(invoked.time), at, rank }
     }
 
     fn without_operation(node: usize, at: Time) -> Symptom {

@@ -151,13 +151,16 @@ async fn a_mark_shows_its_own_operation_among_simultaneous_ones(browser: &Browse
         [["type", "generate"], ["msg_id"]],
         [["type", "generate_ok"], ["in_reply_to"], ["id"]],
     ]);
-    (trace["routes"], trace["route"]) = (json!([[-1, 0, 0], [0, -1, 1]]), json!([0, 1, 0, 1]));
-    (trace["ended"], trace["flight"]) = (json!([5000, 0, 0, 0]), json!([0, 0, 0, 0]));
-    (trace["fate"], trace["fields"]) = (json!("dddd"), json!([1, 1, "a", 2, 2, "b"]));
-    trace["violation"] = json!({"marks": [{"node": 0, "at": 5000, "invoked": 5000, "rank": 1}]});
+    (trace["routes"], trace["route"]) = (json!([[-1, 0, 0], [0, -1, 1]]), json!([0, 0, 0, 1, 1]));
+    // Of three requests, the second is answered at once, the first 1 ms later, and the third never.
+    (trace["ended"], trace["flight"]) = (json!([5000, 0, 0, 0, 10]), json!([0, 0, 0, 0, 0]));
+    (trace["fate"], trace["fields"]) = (json!("ddddd"), json!([1, 2, 3, 2, "b", 1, "a"]));
+    let mark = |at: u32, rank: u32| json!({"node": 0, "at": at, "invoked": 5000, "rank": rank});
+    trace["violation"] = json!({"marks": [mark(5010, 0), mark(5010, 2)]});
     let page = open_trace(browser, LAPTOP, &trace).await?;
     press(&page, "v").await?;
-    assert_eq!(card(&page, "n0").await?[0], "violation: generate →\u{a0}b");
+    let rows = ["a", "no reply"].map(|reply| format!("violation: generate →\u{a0}{reply}"));
+    assert_eq!(card(&page, "n0").await?[..2], rows);
     page.close().await
 }
 

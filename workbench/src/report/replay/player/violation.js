@@ -39,16 +39,16 @@ const claimText = (name, [key, value]) => {
  * @type {(trace: PlayerTrace, node: number, invoked: number, at: number, rank: number) => number | undefined}
  */
 const findExchange = (trace, node, invoked, at, rank) => {
-  const near = (/** @type {number} */ time) => trace.endedBetween(time - TIME_TOLERANCE, time + TIME_TOLERANCE);
   const error = (/** @type {number} */ request) => Math.abs(trace.sent[request] - invoked);
   const isMarked = (/** @type {number} */ request) =>
     trace.src[request] < 0 &&
     trace.dest[request] === node &&
     !trace.isSetup(request) &&
     error(request) <= TIME_TOLERANCE;
-  const replies = near(at).filter((reply) => isMarked(trace.request[reply]));
-  replies.sort((one, other) => error(trace.request[one]) - error(trace.request[other]));
-  return replies[rank] ?? near(invoked).find(isMarked);
+  const messages = trace.endedBetween(invoked - TIME_TOLERANCE, at + TIME_TOLERANCE);
+  const request = messages.filter(isMarked).sort((one, other) => error(one) - error(other))[rank];
+  if (request === undefined) return undefined;
+  return messages.find((reply) => trace.request[reply] === request && trace.arrives(reply)) ?? request;
 };
 
 /** @type {(trace: PlayerTrace, mark: StoredMark, missing?: number) => ViolationMark} */

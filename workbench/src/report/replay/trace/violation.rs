@@ -4,7 +4,7 @@
 //!
 //! | mark | additional field |
 //! |---|---|
-//! | the end of an operation | `invoked`, the time of its request; and `rank`, if that many operations with the same node and times ended earlier |
+//! | the end of an operation | `invoked`, the time of its request; and `rank`, if that many operations were invoked before it at the same node and time |
 //! | one of two conflicting claims about a key's value | `claim`, the key and the value, both as text |
 //! | a crash | none |
 //!
