@@ -236,7 +236,7 @@ fn right_solutions_are_valid() {
 }
 
 #[test]
-#[ignore = "takes half an hour: for whoever changes a check or the draw"]
+#[ignore = "takes about an hour: for whoever changes a check or the draw"]
 fn right_solutions_are_valid_with_a_thousand_seeds() {
     assert_valid_with_a_thousand_seeds(solutions(&[Is::Right]));
 }

@@ -4,9 +4,10 @@ mod chain;
 
 use book_runs::servers::named;
 use runner::cluster::tasks::Program;
+use workbench::Stage;
 
 use super::design::{Twists, twisted};
-use super::{Is, Table, assert_only_unseen_pass};
+use super::{Is, Table, assert_only_unseen_pass, sweep};
 
 include!(concat!(env!("OUT_DIR"), "/backup_bugs.rs"));
 
@@ -35,11 +36,12 @@ fn with(bugs: &'static [Bug]) -> Program {
 }
 
 pub fn add(table: &mut Table) {
-    for challenge in ["backup-async", "backup-sync"] {
-        table.challenge(challenge);
-        table.right("starts with an election", named("raft-replication"));
-        table.wrong("keeps the lists in lin-kv", named("one-key"));
-    }
+    table.challenge("backup-async");
+    table.right("starts with an election", named("raft-replication"));
+    table.wrong("keeps the lists in lin-kv", named("one-key"));
+
+    table.challenge("backup-sync");
+    table.wrong("keeps the lists in lin-kv", named("one-key"));
     table.wrong("the previous stage", named("backup-async"));
 
     table.challenge("backup-views");
@@ -80,4 +82,12 @@ fn each_bug_is_found_and_shrinks_to_at_most_five_operations() {
     table.wrong("lets the in-sync set shrink to one node", with(&[Bug::ServesAlone]));
     table.wrong("adds a backup without a pending view", with(&[Bug::RejoinsWithoutPendingView]));
     assert_only_unseen_pass(table.chosen(&[Is::Wrong]), 1..=1_000, 5);
+}
+
+/// Raft is not listed as a right solution of `backup-sync`. With that challenge's latency, votes often split, and a rare
+/// seed, such as 307, has no leader within the 5 s.
+#[test]
+fn a_server_that_starts_with_an_election_passes_backup_sync_if_it_gets_more_time() {
+    let flags = format!("{} --draw --liveness 10", Stage::named("backup-sync").flags);
+    assert_eq!(sweep(&named("raft-replication"), &flags.parse().unwrap(), 301..=310), Ok(()));
 }
