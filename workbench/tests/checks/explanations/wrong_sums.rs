@@ -222,6 +222,7 @@ fn an_unread_key_is_named_although_other_unread_keys_are_no_part_of_the_sum() {
 fn an_unread_key_is_not_blamed_just_because_it_equals_the_shortfall() {
     let mut run = Run::new();
     add_together(&mut run, 10..15, &[(0, 1), (3, 1)]);
+    add_in_doubt(&mut run, 20, 3, 100);
     final_read(&mut run, 0, 1);
     let journal =
         exchanges(&[("n0", finds(0)), ("n0", finds(0)), ("n0", sets(1)), ("n0", sets(1))])

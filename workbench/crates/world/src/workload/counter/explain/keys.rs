@@ -191,7 +191,7 @@ impl Keys {
     }
 
     /// A clue for each key that `reader` never read, although it read other keys of that service. A key counts only if it
-    /// was last written during an add, because nodes also write keys just to make their reads fresh.
+    /// was last written during a successful add, because nodes also write keys just to make their reads fresh.
     pub fn unread(&self, reader: &str, view: &ReaderView, adds: &Adds) -> Vec<Clue> {
         let is_unread = |key: &ServiceKey| {
             !self.requested.contains(&(reader.to_owned(), key.clone()))
@@ -200,7 +200,8 @@ impl Keys {
         let unread = self.keys.iter().filter(|(key, _)| is_unread(key));
         let held = unread.filter_map(|(key, held)| {
             let HeldNumber { value, by, since } = held.at(view.answered)?;
-            let is_from_add = adds.get(by.as_str())?.iter().any(|add| add.is_open(*since, *since));
+            let mut done = adds.get(by.as_str())?.iter().filter(|add| add.acknowledged.is_some());
+            let is_from_add = done.any(|add| add.is_open(*since, *since));
             let (service, name) = (key.0.clone(), key.1.to_string());
             let value = value.filter(|value| is_from_add && *value != 0)?;
             Some(Clue::LeftOut { service, key: name, value, since: *since })
