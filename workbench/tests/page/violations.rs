@@ -29,6 +29,7 @@ const WRONG_REPLY: u8 = 3;
 const UNSUPPORTED: u8 = 4;
 const MALFORMED_REPLY: u8 = 5;
 const UNWRITTEN_VALUE: u8 = 6;
+const SLOW_FIRST_REPLY: u8 = 7;
 
 /// n0 sends n1 a heartbeat every 50 ms. At 3 s it also sends `handover`, which causes a conflicting claim, or a
 /// crash at the next restart. Each node logs every message.
@@ -63,6 +64,12 @@ impl<const BUG: u8> Handler for Pair<BUG> {
                 return Err(Error::new(ErrorCode::TemporarilyUnavailable, "no leader"));
             }
             (Some("txn"), UNSUPPORTED) => return Err(Error::new(ErrorCode::NotSupported, "to do")),
+            (Some("txn"), SLOW_FIRST_REPLY) => {
+                if request["txn"] == json!([["append", 1, 2]]) {
+                    sleep(Duration::from_millis(1)).await;
+                }
+                return Err(Error::new(ErrorCode::NotSupported, "to do"));
+            }
             (Some("txn"), WRONG_REPLY) => {
                 return Ok(json!({"type": "txn_ok", "txn": [["append", 8, 9]]}));
             }
@@ -239,4 +246,9 @@ fn simultaneous_operations_have_different_marks() {
     let mark = json!({"node": 1, "at": 10_000, "invoked": 10_000});
     let second = json!({"node": 1, "at": 10_000, "invoked": 10_000, "rank": 1});
     assert_eq!(run["trace"]["violation"]["marks"], json!([mark, second]));
+
+    // The rank follows the order of the requests, not of the replies.
+    let run = lab_run::<SLOW_FIRST_REPLY>(ScenarioFile::new("the scenario", steps));
+    let slow = json!({"node": 1, "at": 10_010, "invoked": 10_000});
+    assert_eq!(run["trace"]["violation"]["marks"], json!([second, slow]));
 }
