@@ -12,6 +12,7 @@ use crate::watch::Watch;
 crate::tests![
     two_clicks_lose_a_value_and_can_be_undone,
     a_broken_guarantee_is_played_before_it_is_announced,
+    a_protocol_violation_is_quoted_as_the_node_sent_it,
     a_held_link_is_listed_and_can_be_unticked,
     a_request_that_waits_for_a_leader_opens_at_the_election,
     keys_kill_and_restart_a_node,
@@ -122,6 +123,17 @@ async fn a_broken_guarantee_is_played_before_it_is_announced(browser: &Browser) 
     assert_eq!(page.evaluate::<String>("announcedAt.toFixed(3)").await?, "11.000");
     page.click("#lab-return").await?;
     shows(&page, CLOCK, "0.025 s").await?;
+    page.close().await
+}
+
+async fn a_protocol_violation_is_quoted_as_the_node_sent_it(browser: &Browser) -> Result<()> {
+    // In a sentence of its own, the lab would write an arrow and "cas from 1 to 2".
+    let quotation = "From n0: <b>n0 -> n1: cas 1 to 2";
+    let verdict = "{ kind: 'invalid', points: ['n0 broke the protocol'] }";
+    let run = format!("{{ verdict: {verdict}, protocol_violations: [{quotation:?}] }}");
+    let (_watch, page) = open(browser, DESK).await?;
+    page.run(&format!("document.querySelector('cluster-lab').board.verdict.show({run})")).await?;
+    shows(&page, ".lab-why", quotation).await?;
     page.close().await
 }
 
