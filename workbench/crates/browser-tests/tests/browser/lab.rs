@@ -127,7 +127,7 @@ async fn a_broken_guarantee_is_played_before_it_is_announced(browser: &Browser) 
 }
 
 async fn a_protocol_violation_is_quoted_as_the_node_sent_it(browser: &Browser) -> Result<()> {
-    // In a sentence of its own, the lab would write an arrow and "cas from 1 to 2".
+    // The lab rewrites `->` and `cas 1 to 2` in explanations, but must not rewrite a quotation.
     let quotation = "From n0: <b>n0 -> n1: cas 1 to 2";
     let verdict = "{ kind: 'invalid', points: ['n0 broke the protocol'] }";
     let run = format!("{{ verdict: {verdict}, protocol_violations: [{quotation:?}] }}");
