@@ -218,15 +218,47 @@ fn an_unread_key_is_named_although_other_unread_keys_are_no_part_of_the_sum() {
     assert!(text.contains("never read \"sum\"") && !text.contains("sync-n0"), "{text}");
 }
 
+/// n0 and n1 both add 1. n1 then overwrites n0's add, or ignores that its `cas` failed.
+#[test]
+fn a_sync_key_that_is_written_during_an_add_is_not_blamed() {
+    let mut run = Run::new();
+    add_together(&mut run, 10..20, &[(0, 1), (1, 1)]);
+    final_read(&mut run, 0, 1);
+    let cas = json!({"type": "cas", "key": "sum", "from": 0, "to": 1});
+    let fails = |code: u32| (cas.clone(), json!({"type": "error", "code": code}));
+    for update in [sets(1), fails(22), fails(20)] {
+        let sync = (write("sync", 1), done());
+        let steps =
+            [("n1", sync), ("n1", finds(0)), ("n0", finds(0)), ("n0", sets(1)), ("n1", update)];
+        let journal = exchanges(&steps) + &service_call(20, "n0", 30_000, read_sum(), holds(1));
+        let text = explanation_text(&run, &journal);
+        let is_true = text.contains("Why n0 returned") && !text.contains("never read");
+        assert!(is_true, "{text}\n{journal}");
+    }
+}
+
+/// n0 returns its own 2, and the 1 that it reads. n1's write of 3 has overtaken its earlier write of 1.
+#[test]
+fn a_node_that_knows_its_own_total_is_not_blamed_for_not_reading_it() {
+    let mut run = Run::new();
+    add_together(&mut run, 10..20, &[(0, 2), (1, 1), (4, 2)]);
+    final_read(&mut run, 0, 3);
+    let steps = [("n0", (write("n0", 2), done())), ("n1", sets(3)), ("n1", sets(1))];
+    let journal = exchanges(&steps) + &service_call(20, "n0", 30_000, read_sum(), holds(1));
+    let text = explanation_text(&run, &journal);
+    assert!(text.contains("Why n0 returned") && !text.contains("never read"), "{text}");
+}
+
 #[test]
 fn an_unread_key_is_not_blamed_just_because_it_equals_the_shortfall() {
     let mut run = Run::new();
     add_together(&mut run, 10..15, &[(0, 1), (3, 1)]);
-    add_in_doubt(&mut run, 20, 3, 100);
+    // This add never ends, but n1's later write is no part of it.
+    add_in_doubt(&mut run, 20, 1, 100);
     final_read(&mut run, 0, 1);
     let journal =
         exchanges(&[("n0", finds(0)), ("n0", finds(0)), ("n0", sets(1)), ("n0", sets(1))])
-            + &service_call(20, "n0", 30_000, write("sync", 1), done())
+            + &service_call(20, "n1", 30_000, write("sync", 1), done())
             + &service_call(22, "n0", 30_000, read_sum(), holds(1));
     let text = explanation_text(&run, &journal).replace("\n    ", " ");
     assert!(text.contains("+1 was lost") && !text.contains("never read"), "{text}");

@@ -26,6 +26,8 @@ pub struct Keys {
     known: BTreeMap<String, BTreeMap<ServiceKey, Vec<KnownNumber>>>,
     /// The keys that each node tried to read or `cas`, successfully or not.
     requested: BTreeSet<(String, ServiceKey)>,
+    /// The key of each node's last request in each instant, not counting the reads that were answered.
+    updates: BTreeMap<String, BTreeMap<Time, ServiceKey>>,
     /// Each node's writes, in order.
     changes: BTreeMap<String, Vec<KeyChange>>,
     /// The service and the time of each rejected `cas`, by node.
@@ -114,6 +116,9 @@ impl Keys {
             if done != Done::Wrote {
                 keys.requested.insert((node.clone(), key.clone()));
             }
+            if done != Done::Read {
+                keys.updates.entry(node.clone()).or_default().insert(sent, key.clone());
+            }
             // A key that does not exist counts as zero.
             let value = value.as_ref().map_or(Some(0), JsonValue::parse);
             let wrote = matches!(done, Done::Wrote | Done::Swapped);
@@ -190,8 +195,8 @@ impl Keys {
         stale.collect()
     }
 
-    /// A clue for each key that `reader` never read, although it read other keys of that service. A key counts only if it
-    /// was last written during a successful add, because nodes also write keys just to make their reads fresh.
+    /// A clue for each key that seems to hold adds, and that `reader` never read although it read other keys of that
+    /// service.
     pub fn unread(&self, reader: &str, view: &ReaderView, adds: &Adds) -> Vec<Clue> {
         let is_unread = |key: &ServiceKey| {
             !self.requested.contains(&(reader.to_owned(), key.clone()))
@@ -199,14 +204,22 @@ impl Keys {
         };
         let unread = self.keys.iter().filter(|(key, _)| is_unread(key));
         let held = unread.filter_map(|(key, held)| {
-            let HeldNumber { value, by, since } = held.at(view.answered)?;
-            let mut done = adds.get(by.as_str())?.iter().filter(|add| add.acknowledged.is_some());
-            let is_from_add = done.any(|add| add.is_open(*since, *since));
+            let held = held.at(view.answered).filter(|held| self.ends_add(key, held, adds))?;
             let (service, name) = (key.0.clone(), key.1.to_string());
-            let value = value.filter(|value| is_from_add && *value != 0)?;
-            Some(Clue::LeftOut { service, key: name, value, since: *since })
+            let value = held.value.filter(|value| *value != 0)?;
+            Some(Clue::LeftOut { service, key: name, value, since: held.since })
         });
         held.collect()
+    }
+
+    /// Whether this write to `key` was the last update of an acknowledged add. Nodes also write keys just to make their
+    /// reads fresh, but they do so outside an add, or before they store it.
+    fn ends_add(&self, key: &ServiceKey, write: &HeldNumber, adds: &Adds) -> bool {
+        let last_key =
+            |time: Time| Some(self.updates.get(&write.by)?.range(..=time).next_back()?.1);
+        let adds = adds.get(write.by.as_str()).into_iter().flatten();
+        let mut open = adds.filter(|add| add.is_open(write.since, write.since));
+        open.any(|add| add.acknowledged.and_then(last_key) == Some(key))
     }
 
     /// Finds clues to why the keys in `view` don't hold the total that clients added.

@@ -188,7 +188,11 @@ impl<'a> Trail<'a> {
     ) -> Vec<Clue> {
         let altered = Vec::from_iter(view.altered(wrong.value));
         let stale = self.keys.stale(view);
-        let unread = self.keys.unread(&wrong.node, view, &self.adds);
+        // A node that returns more than it read may know an unread key's value, for example its own total.
+        let unread = match altered.is_empty() {
+            true => self.keys.unread(&wrong.node, view, &self.adds),
+            false => vec![],
+        };
         let miscounted = self.keys.miscounted(view, &self.adds);
 
         let combinations: [&[&[Clue]]; 8] = [
