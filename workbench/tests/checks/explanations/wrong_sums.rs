@@ -220,7 +220,7 @@ fn an_unread_key_is_named_although_other_unread_keys_are_no_part_of_the_sum() {
 
 /// n0 and n1 both add 1. n1 then overwrites n0's add, or ignores that its `cas` failed.
 #[test]
-fn a_sync_key_that_is_written_during_an_add_is_not_blamed() {
+fn a_sync_key_that_is_written_before_an_add_is_stored_is_not_blamed() {
     let mut run = Run::new();
     add_together(&mut run, 10..20, &[(0, 1), (1, 1)]);
     final_read(&mut run, 0, 1);
@@ -232,8 +232,8 @@ fn a_sync_key_that_is_written_during_an_add_is_not_blamed() {
             [("n1", sync), ("n1", finds(0)), ("n0", finds(0)), ("n0", sets(1)), ("n1", update)];
         let journal = exchanges(&steps) + &service_call(20, "n0", 30_000, read_sum(), holds(1));
         let text = explanation_text(&run, &journal);
-        let is_true = text.contains("Why n0 returned") && !text.contains("never read");
-        assert!(is_true, "{text}\n{journal}");
+        assert!(text.contains("Why n0 returned"), "{text}");
+        assert!(!text.contains("never read"), "{text}\n{journal}");
     }
 }
 
@@ -244,9 +244,25 @@ fn a_node_that_knows_its_own_total_is_not_blamed_for_not_reading_it() {
     add_together(&mut run, 10..20, &[(0, 2), (1, 1), (4, 2)]);
     final_read(&mut run, 0, 3);
     let steps = [("n0", (write("n0", 2), done())), ("n1", sets(3)), ("n1", sets(1))];
+    // n0 reads either for the client, or earlier in the background.
+    for ms in [30_000, 100] {
+        let journal = exchanges(&steps) + &service_call(20, "n0", ms, read_sum(), holds(1));
+        let text = explanation_text(&run, &journal);
+        assert!(text.contains("Why n0 returned") && !text.contains("never read"), "{text}");
+    }
+}
+
+#[test]
+fn a_lost_update_is_blamed_rather_than_a_sync_key_that_ends_an_add() {
+    let mut run = Run::new();
+    add_together(&mut run, 10..20, &[(0, 1), (1, 1)]);
+    final_read(&mut run, 0, 1);
+    let sync = (write("sync", 1), done());
+    let steps =
+        [("n1", finds(0)), ("n0", finds(0)), ("n0", sets(1)), ("n1", sets(1)), ("n1", sync)];
     let journal = exchanges(&steps) + &service_call(20, "n0", 30_000, read_sum(), holds(1));
-    let text = explanation_text(&run, &journal);
-    assert!(text.contains("Why n0 returned") && !text.contains("never read"), "{text}");
+    let text = explanation_text(&run, &journal).replace("\n    ", " ");
+    assert!(text.contains("+1 was lost") && !text.contains("never read"), "{text}");
 }
 
 #[test]

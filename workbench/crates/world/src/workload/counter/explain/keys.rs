@@ -26,8 +26,8 @@ pub struct Keys {
     known: BTreeMap<String, BTreeMap<ServiceKey, Vec<KnownNumber>>>,
     /// The keys that each node tried to read or `cas`, successfully or not.
     requested: BTreeSet<(String, ServiceKey)>,
-    /// The key of each node's last request in each instant, not counting the reads that were answered.
-    updates: BTreeMap<String, BTreeMap<Time, ServiceKey>>,
+    /// The key that each node may have tried to change, by the time of its request. Only an answered read surely doesn't.
+    attempts: BTreeMap<String, BTreeMap<Time, ServiceKey>>,
     /// Each node's writes, in order.
     changes: BTreeMap<String, Vec<KeyChange>>,
     /// The service and the time of each rejected `cas`, by node.
@@ -117,7 +117,7 @@ impl Keys {
                 keys.requested.insert((node.clone(), key.clone()));
             }
             if done != Done::Read {
-                keys.updates.entry(node.clone()).or_default().insert(sent, key.clone());
+                keys.attempts.entry(node.clone()).or_default().insert(sent, key.clone());
             }
             // A key that does not exist counts as zero.
             let value = value.as_ref().map_or(Some(0), JsonValue::parse);
@@ -200,6 +200,7 @@ impl Keys {
     pub fn unread(&self, reader: &str, view: &ReaderView, adds: &Adds) -> Vec<Clue> {
         let is_unread = |key: &ServiceKey| {
             !self.requested.contains(&(reader.to_owned(), key.clone()))
+                && !view.contains(key)
                 && view.keys.iter().any(|(other, ..)| other.0 == key.0)
         };
         let unread = self.keys.iter().filter(|(key, _)| is_unread(key));
@@ -212,11 +213,11 @@ impl Keys {
         held.collect()
     }
 
-    /// Whether this write to `key` was the last update of an acknowledged add. Nodes also write keys just to make their
-    /// reads fresh, but they do so outside an add, or before they store it.
+    /// Whether this write came during an add, and `key` was the last that its node tried to change before acknowledging.
+    /// Nodes also write keys just to make their reads fresh, but usually outside an add, or before they store it.
     fn ends_add(&self, key: &ServiceKey, write: &HeldNumber, adds: &Adds) -> bool {
         let last_key =
-            |time: Time| Some(self.updates.get(&write.by)?.range(..=time).next_back()?.1);
+            |time: Time| Some(self.attempts.get(&write.by)?.range(..=time).next_back()?.1);
         let adds = adds.get(write.by.as_str()).into_iter().flatten();
         let mut open = adds.filter(|add| add.is_open(write.since, write.since));
         open.any(|add| add.acknowledged.and_then(last_key) == Some(key))

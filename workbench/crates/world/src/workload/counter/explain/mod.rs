@@ -188,12 +188,15 @@ impl<'a> Trail<'a> {
     ) -> Vec<Clue> {
         let altered = Vec::from_iter(view.altered(wrong.value));
         let stale = self.keys.stale(view);
-        // A node that returns more than it read may know an unread key's value, for example its own total.
-        let unread = match altered.is_empty() {
+        let miscounted = self.keys.miscounted(view, &self.adds);
+        let mut lost_updates = miscounted.clone();
+        lost_updates.retain(|clue| matches!(clue, Clue::Overwritten { .. }));
+        // An unread key may equal the shortfall by chance. So don't blame it if an update was lost, or if the node
+        // doesn't return what it read, as when it keeps its own total in memory.
+        let unread = match lost_updates.is_empty() && altered.is_empty() {
             true => self.keys.unread(&wrong.node, view, &self.adds),
             false => vec![],
         };
-        let miscounted = self.keys.miscounted(view, &self.adds);
 
         let combinations: [&[&[Clue]]; 8] = [
             &[&altered],
@@ -213,8 +216,7 @@ impl<'a> Trail<'a> {
         }
 
         // No set of clues fits exactly. Report lost updates and stale reads anyway, because they did happen.
-        let mut clues = miscounted;
-        clues.retain(|clue| matches!(clue, Clue::Overwritten { .. }));
+        let mut clues = lost_updates;
         if altered.is_empty() {
             clues.extend(stale);
         }
