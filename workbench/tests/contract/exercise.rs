@@ -218,9 +218,10 @@ fn shrink(session: &mut Session, seed: u64) -> Attempt {
     session.expect(CommandsAgree, ran.shows(symptom), &ran.output, "it fails in another way")?;
     check_run(session, &ran);
     if let Some(stored) = ran.stored.as_ref().filter(|_| is_shrinkable(session)) {
-        check_story(session, &ran.output, SmallestRun::of_shrink(&ran.output.text));
+        let scenario = stored.text("scenario.toml");
+        check_story(session, &ran.output, SmallestRun::of_shrink(&ran.output.text, &scenario));
         follow(session, &ran.output, ran.outcome.as_slice())?;
-        check_regression_test(session, &stored.text("scenario.toml"))?;
+        check_regression_test(session, &scenario)?;
     }
     Ok(())
 }

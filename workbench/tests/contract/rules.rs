@@ -147,10 +147,12 @@ pub struct SmallestRun<'a> {
 }
 
 impl SmallestRun<'_> {
-    pub fn of_shrink(text: &str) -> SmallestRun<'_> {
+    /// `shrink` abridges a long scenario, and refers to the `stored` one.
+    pub fn of_shrink<'a>(text: &'a str, stored: &str) -> SmallestRun<'a> {
+        let is_abridged = text.contains("\nThe scenario, abridged from ");
         SmallestRun {
             size: text.split_once("\n  -> ").unwrap_or_default().1,
-            scenario: section(text, "The scenario"),
+            scenario: if is_abridged { stored.to_owned() } else { section(text, "The scenario") },
             explanation: explanation(text).concat(),
         }
     }
