@@ -265,6 +265,25 @@ fn a_lost_update_is_blamed_rather_than_a_sync_key_that_ends_an_add() {
     assert!(text.contains("+1 was lost") && !text.contains("never read"), "{text}");
 }
 
+/// n1 ignores that its `cas` failed. It writes its sync key either at the end of that add, or later for a read.
+#[test]
+fn a_sync_key_does_not_hide_that_a_node_ignored_a_failed_cas() {
+    let mut run = Run::new();
+    add_together(&mut run, 10..20, &[(0, 1), (1, 1)]);
+    final_read(&mut run, 0, 1);
+    let cas = json!({"type": "cas", "key": "sum", "from": 0, "to": 1});
+    let stored = exchanges(&[
+        ("n0", (cas.clone(), json!({"type": "cas_ok"}))),
+        ("n1", (cas, json!({"type": "error", "code": 22}))),
+    ]);
+    for (ms, clue) in [(15, "but n1 added 0 at seq-kv"), (100, "seq-kv had rejected its cas")] {
+        let sync = service_call(10, "n1", ms, write("sync", 1), done());
+        let read = service_call(20, "n0", 30_000, read_sum(), holds(1));
+        let text = explanation_text(&run, &format!("{stored}{sync}{read}")).replace("\n    ", " ");
+        assert!(text.contains(clue) && !text.contains("never read"), "{text}");
+    }
+}
+
 #[test]
 fn an_unread_key_is_not_blamed_just_because_it_equals_the_shortfall() {
     let mut run = Run::new();

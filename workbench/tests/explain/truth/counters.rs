@@ -239,7 +239,10 @@ fn is_true(
             let (node, to) = (text("node"), text("to"));
             let added: i64 = if to.ends_with("-kv") {
                 let own = done.iter().filter(|done| done.node == node && done.service == to);
-                let own = own.filter(|done| done.is_change());
+                // A server that has the key "sum" writes other keys only to make its reads fresh.
+                let is_sum = |done: &Done| done.key == r#""sum""#;
+                let has_sum = done.iter().any(is_sum);
+                let own = own.filter(|done| done.is_change() && is_sum(done) == has_sum);
                 own.map(|done| done.value - held(to, &done.key, done.at, Some(done)).0).sum()
             } else {
                 let all: Vec<_> =

@@ -26,7 +26,8 @@ pub struct Keys {
     known: BTreeMap<String, BTreeMap<ServiceKey, Vec<KnownNumber>>>,
     /// The keys that each node tried to read or `cas`, successfully or not.
     requested: BTreeSet<(String, ServiceKey)>,
-    /// The key that each node may have tried to change, by the time of its request. Only an answered read surely doesn't.
+    /// The key that each node may have tried to change, by the time of its request. Every request counts, except a read
+    /// that was answered.
     attempts: BTreeMap<String, BTreeMap<Time, ServiceKey>>,
     /// Each node's writes, in order.
     changes: BTreeMap<String, Vec<KeyChange>>,
@@ -195,12 +196,26 @@ impl Keys {
         stale.collect()
     }
 
+    /// The keys that nodes write only to make their reads fresh. If the keys in `view` change only by `cas`, that is how
+    /// nodes store their adds. A key that no node ever reads or tries to `cas` then holds none.
+    fn sync_keys(&self, view: &ReaderView) -> BTreeSet<&ServiceKey> {
+        let changes =
+            || self.changes.values().flatten().filter(|change| view.contains(&change.key));
+        if changes().next().is_none() || changes().any(|change| change.is_blind) {
+            return BTreeSet::new();
+        }
+        let requested: BTreeSet<_> = self.requested.iter().map(|(_, key)| key).collect_compact();
+        self.keys.keys().filter(|key| !requested.contains(key)).collect_compact()
+    }
+
     /// A clue for each key that seems to hold adds, and that `reader` never read although it read other keys of that
     /// service.
     pub fn unread(&self, reader: &str, view: &ReaderView, adds: &Adds) -> Vec<Clue> {
+        let sync_keys = self.sync_keys(view);
         let is_unread = |key: &ServiceKey| {
             !self.requested.contains(&(reader.to_owned(), key.clone()))
                 && !view.contains(key)
+                && !sync_keys.contains(key)
                 && view.keys.iter().any(|(other, ..)| other.0 == key.0)
         };
         let unread = self.keys.iter().filter(|(key, _)| is_unread(key));
@@ -230,14 +245,15 @@ impl Keys {
         let Some(service) = services.first().filter(|_| services.len() == 1) else { return vec![] };
         let names: BTreeSet<&str> =
             adds.keys().copied().chain(self.changes.keys().map(String::as_str)).collect_compact();
+        let sync_keys = self.sync_keys(view);
         let accounts = names.into_iter().map(|node| {
             let changes = self.changes.get(node).map_or(&[][..], Vec::as_slice);
             let adds = adds.get(node).map_or(&[][..], Vec::as_slice);
             // If a key is not in the reader's view, we can't tell whether the key is part of the sum.
             let is_seen =
                 |change: &KeyChange| keys.contains(&change.key) || change.key.0 != *service;
-            let mut added =
-                changes.iter().map(|change| change.difference().filter(|_| is_seen(change)));
+            let stored = changes.iter().filter(|change| !sync_keys.contains(&change.key));
+            let mut added = stored.map(|change| change.difference().filter(|_| is_seen(change)));
             let added = added.try_fold(0_i64, |sum, change| sum.checked_add(change?));
             let of_keys = changes.iter().filter(|change| keys.contains(&change.key));
             // Changes and adds are both sorted by time, so one pass finds the adds in progress.

@@ -191,8 +191,8 @@ impl<'a> Trail<'a> {
         let miscounted = self.keys.miscounted(view, &self.adds);
         let mut lost_updates = miscounted.clone();
         lost_updates.retain(|clue| matches!(clue, Clue::Overwritten { .. }));
-        // An unread key may equal the shortfall by chance. So don't blame it if an update was lost, or if the node
-        // doesn't return what it read, as when it keeps its own total in memory.
+        // An unread key may equal the shortfall by chance. So don't blame it if an update was overwritten, or if the
+        // node doesn't return what it read, as when it keeps its own total in memory.
         let unread = match lost_updates.is_empty() && altered.is_empty() {
             true => self.keys.unread(&wrong.node, view, &self.adds),
             false => vec![],
