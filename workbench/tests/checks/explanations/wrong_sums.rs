@@ -266,6 +266,7 @@ fn a_lost_update_is_blamed_rather_than_a_sync_key_that_ends_an_add() {
 }
 
 /// n1 ignores that its `cas` failed. It writes its sync key either at the end of that add, or later for a read.
+/// Another write of that key is lost.
 #[test]
 fn a_sync_key_does_not_hide_that_a_node_ignored_a_failed_cas() {
     let mut run = Run::new();
@@ -276,10 +277,13 @@ fn a_sync_key_does_not_hide_that_a_node_ignored_a_failed_cas() {
         ("n0", (cas.clone(), json!({"type": "cas_ok"}))),
         ("n1", (cas, json!({"type": "error", "code": 22}))),
     ]);
+    let lost = json!({"id": 8, "src": "n1", "dest": "seq-kv", "sent": 13_000_000, "lost": 13_000_000,
+        "body": {"type": "write", "key": "sync", "value": 7, "msg_id": 8}});
     for (ms, clue) in [(15, "but n1 added 0 at seq-kv"), (100, "seq-kv had rejected its cas")] {
         let sync = service_call(10, "n1", ms, write("sync", 1), done());
         let read = service_call(20, "n0", 30_000, read_sum(), holds(1));
-        let text = explanation_text(&run, &format!("{stored}{sync}{read}")).replace("\n    ", " ");
+        let journal = format!("{stored}{lost}\n{sync}{read}");
+        let text = explanation_text(&run, &journal).replace("\n    ", " ");
         assert!(text.contains(clue) && !text.contains("never read"), "{text}");
     }
 }

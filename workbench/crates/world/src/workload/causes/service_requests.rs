@@ -24,6 +24,8 @@ pub struct ServiceRequest {
     pub id: u64,
     pub node: String,
     pub key: ServiceKey,
+    /// Whether the request is a `write`, whatever its outcome.
+    pub is_write: bool,
     pub sent: Time,
     /// When the service executed the request. Equals `sent` if the request never arrived.
     pub at: Time,
@@ -123,6 +125,7 @@ impl ServiceCalls {
             id: message.id,
             node: nodes[node].to_owned(),
             key: (service.name().to_owned(), JsonValue::of(field(&body, "key"))),
+            is_write: body.is("type", "write"),
             sent: message.sent,
             at: message.delivered().unwrap_or(message.sent),
             replied: None,

@@ -112,9 +112,10 @@ impl Keys {
         let first_replies = first_replies(&requests);
         for request in requests {
             let is_first_reply = first_replies.get(&request.id) == Some(&request.reply_position);
-            let ServiceRequest { node, key, sent, at, replied, done, value, .. } = request;
+            let ServiceRequest { node, key, is_write, sent, at, replied, done, value, .. } =
+                request;
             let replied = replied.filter(|_| is_first_reply);
-            if done != Done::Wrote {
+            if !is_write {
                 keys.requested.insert((node.clone(), key.clone()));
             }
             if done != Done::Read {
@@ -196,8 +197,8 @@ impl Keys {
         stale.collect()
     }
 
-    /// The keys that nodes write only to make their reads fresh. If the keys in `view` change only by `cas`, that is how
-    /// nodes store their adds. A key that no node ever reads or tries to `cas` then holds none.
+    /// The keys that nodes write only to make their reads fresh. If the keys in `view` change only by `cas`, we assume
+    /// that nodes store every add with `cas`. So a key that is only ever written holds no adds.
     fn sync_keys(&self, view: &ReaderView) -> BTreeSet<&ServiceKey> {
         let changes =
             || self.changes.values().flatten().filter(|change| view.contains(&change.key));
