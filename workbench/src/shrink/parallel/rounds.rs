@@ -120,33 +120,77 @@ impl<R: CaseRun> Rounds<R> {
         if finalists.is_empty() {
             return Ok(());
         }
-        self.rounds += 1;
-        let runs = finalists.len() * REPEATS;
-        executor.start(finalists.iter().cycle().take(runs).cloned().collect());
-        let (mut ended, mut repeats) = (0, vec![Reliability::default(); finalists.len()]);
-        while ended < runs {
-            if !should_continue(Progress { best: &finalists[0], round: self.rounds, ended, runs }) {
-                return Err(Over);
-            }
-            let Some((index, run)) = executor.next() else { continue };
-            (ended, self.runs) = (ended + 1, self.runs + 1);
-            repeats[index % finalists.len()].add(run.is_ok_and(|run| self.has_same_failure(&run)));
-        }
+        let repeats = self.repeat(&finalists, executor, should_continue)?;
         self.trials.decide(&finalists, &repeats);
-        self.run_alone(executor, should_continue)
+        let winner = self.trials.best().case.clone();
+        self.fails_alone = self.run_alone(&winner, executor, should_continue)?;
+        if self.fails_alone == Some(false) {
+            self.fall_back(executor, should_continue)?;
+        }
+        Ok(())
     }
 
-    /// Runs the best case alone. Concurrent runs can cause a flaky failure if their nodes share a file or a port.
-    fn run_alone(
+    /// Replaces a best case that never fails alone with a larger case that does, if there is one.
+    ///
+    /// If a failure depends on a threshold, such as the size of a disk, each simplification makes it a little rarer. Some
+    /// of a round's many candidates still fail by chance, so the search can end with a case that almost never fails.
+    fn fall_back(
         &mut self,
         executor: &mut impl Executor<Run = R>,
         should_continue: &mut dyn FnMut(Progress) -> bool,
     ) -> Result<(), Over> {
-        let best = &self.trials.best().case;
+        let cases = self.trials.fallbacks(WIDTH / REPEATS);
+        if cases.is_empty() {
+            return Ok(());
+        }
+        let repeats = self.repeat(&cases, executor, should_continue)?;
+        let usually_fails = |(_, repeats): &(&Case, Reliability)| repeats.failed > REPEATS / 2;
+        for (case, repeats) in cases.iter().zip(repeats).filter(usually_fails) {
+            if self.run_alone(case, executor, should_continue)? == Some(true) {
+                self.trials.choose(case, repeats);
+                self.fails_alone = Some(true);
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs a round that only repeats `cases`, and returns how reliably each of them fails.
+    fn repeat(
+        &mut self,
+        cases: &[Case],
+        executor: &mut impl Executor<Run = R>,
+        should_continue: &mut dyn FnMut(Progress) -> bool,
+    ) -> Result<Vec<Reliability>, Over> {
+        self.rounds += 1;
+        let runs = cases.len() * REPEATS;
+        executor.start(cases.iter().cycle().take(runs).cloned().collect());
+        let (mut ended, mut repeats) = (0, vec![Reliability::default(); cases.len()]);
+        while ended < runs {
+            let best = &self.trials.best().case;
+            if !should_continue(Progress { best, round: self.rounds, ended, runs }) {
+                return Err(Over);
+            }
+            let Some((index, run)) = executor.next() else { continue };
+            (ended, self.runs) = (ended + 1, self.runs + 1);
+            repeats[index % cases.len()].add(run.is_ok_and(|run| self.has_same_failure(&run)));
+        }
+        Ok(repeats)
+    }
+
+    /// Whether `case` fails when it runs alone, or `None` if it couldn't be run. Concurrent runs can cause a flaky
+    /// failure if their nodes share a file or a port.
+    fn run_alone(
+        &mut self,
+        case: &Case,
+        executor: &mut impl Executor<Run = R>,
+        should_continue: &mut dyn FnMut(Progress) -> bool,
+    ) -> Result<Option<bool>, Over> {
         for ended in 0..ATTEMPTS_ALONE {
-            executor.start_alone(best.clone());
+            executor.start_alone(case.clone());
             let run = loop {
-                let progress = Progress { best, round: self.rounds, ended, runs: ATTEMPTS_ALONE };
+                let progress =
+                    Progress { best: case, round: self.rounds, ended, runs: ATTEMPTS_ALONE };
                 if !should_continue(progress) {
                     return Err(Over);
                 }
@@ -155,12 +199,12 @@ impl<R: CaseRun> Rounds<R> {
                 }
             };
             self.runs += 1;
-            self.fails_alone = run.ok().map(|run| self.has_same_failure(&run));
-            if self.fails_alone != Some(false) {
-                break;
+            let fails = run.ok().map(|run| self.has_same_failure(&run));
+            if fails != Some(false) {
+                return Ok(fails);
             }
         }
-        Ok(())
+        Ok(Some(false))
     }
 
     /// The untried cases that could replace the best one.

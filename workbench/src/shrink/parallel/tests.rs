@@ -212,6 +212,16 @@ fn a_case_that_rarely_fails_gives_way_to_a_larger_one() {
 }
 
 #[test]
+fn a_case_that_never_fails_alone_gives_way_to_a_larger_one() {
+    // Cases with one operation fail often enough to win, but not in the last runs, which are those alone.
+    let is_lucky =
+        |case: &Case, earlier| case.operations().len() == 1 && (earlier == 1 || earlier > REPEATS);
+    let confirmed = never_retries(is_lucky).shrink(&partitioned());
+    assert!(confirmed.shrunk.case.operations().len() > 1, "{}", confirmed.describe(1.0));
+    assert_eq!(confirmed.reliability(), "It failed again in 5 of 5 repeats.");
+}
+
+#[test]
 fn a_failure_that_is_always_flaky_is_shrunk_and_reported_as_flaky() {
     let confirmed = never_retries(|_, earlier| earlier % 3 == 2).shrink(&partitioned());
     assert_eq!(confirmed.shrunk.case.size(), "1 operation, 2 nodes and 1 partition");

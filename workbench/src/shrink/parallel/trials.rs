@@ -110,7 +110,7 @@ impl<R> Trials<R> {
         if self.failing.iter().any(|trial| trial.is_flaky) { cases } else { vec![] }
     }
 
-    /// Chooses one of the `finalists`, and discards all other failing cases. `repeats` has each finalist's results.
+    /// Chooses one of the `finalists`. `repeats` has each finalist's results.
     /// The simplest finalist wins, unless the other finalist reproduced the failure clearly more often.
     pub fn decide(&mut self, finalists: &[Case], repeats: &[Reliability]) {
         let last = finalists.len() - 1;
@@ -118,8 +118,24 @@ impl<R> Trials<R> {
         let is_clear =
             best > simplest && (best == REPEATS || simplest == 0 || best - simplest > REPEATS / 2);
         let winner = if is_clear { 0 } else { last };
-        self.failing.retain(|trial| trial.case == finalists[winner]);
-        self.failing[0].repeats = repeats[winner];
+        self.choose(&finalists[winner], repeats[winner]);
+    }
+
+    /// Makes `case` the best case, whatever its rank. This holds until another run is recorded.
+    pub fn choose(&mut self, case: &Case, repeats: Reliability) {
+        self.failing.sort_compact_by_key(|trial| trial.case != *case);
+        self.failing[0].repeats = repeats;
+    }
+
+    /// Up to `count` failing cases that are larger than the best one, smallest first. Similar cases tend to be equally
+    /// flaky, so this takes only the largest case with at most 1, 2, 4, 8, … operations.
+    pub fn fallbacks(&self, count: usize) -> Vec<Case> {
+        let mut larger: Vec<_> =
+            self.failing.iter().filter(|trial| trial.size > self.best().size).collect();
+        larger.sort_compact_by_key(|trial| trial.size);
+        let limit = |trial: &Trial<R>| trial.size.operations.next_power_of_two();
+        let groups = larger.chunk_by(|one, other| limit(one) == limit(other));
+        groups.filter_map(|group| Some(group.last()?.case.clone())).take(count).collect()
     }
 
     /// The cases that still need repeats, best first. The list stops at the first case that has had all its repeats.
