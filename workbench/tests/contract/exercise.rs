@@ -221,7 +221,7 @@ fn shrink(session: &mut Session, seed: u64) -> Attempt {
         let scenario = stored.text("scenario.toml");
         check_story(session, &ran.output, SmallestRun::of_shrink(&ran.output.text, &scenario));
         follow(session, &ran.output, ran.outcome.as_slice())?;
-        check_regression_test(session, &scenario)?;
+        check_regression_test(session, &ran.output, &scenario)?;
     }
     Ok(())
 }
@@ -321,7 +321,7 @@ fn watch(session: &mut Session, seed: u64) -> Attempt {
         check_lab(session, &run, &output);
     }
     if let Some(scenario) = smallest.filter(|_| is_shrinkable(session)) {
-        check_regression_test(session, scenario)?;
+        check_regression_test(session, &output, scenario)?;
     }
     if passes { Ok(()) } else { follow(session, &output, &[]) }
 }

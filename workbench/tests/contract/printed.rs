@@ -37,7 +37,7 @@ pub fn follow(session: &mut Session, output: &Output, outcomes: &[Outcome]) -> A
             // A run with a warning may be valid, and so may a real run that failed only once. Don't check their verdicts.
             session.run(&command)?;
         } else {
-            type_command(session, &command, outcomes)?;
+            type_command(session, &command, output, outcomes)?;
         }
     }
     Ok(())
@@ -56,7 +56,12 @@ fn command_in(line: &str) -> Option<String> {
     })
 }
 
-fn type_command(session: &mut Session, command: &str, outcomes: &[Outcome]) -> Attempt {
+fn type_command(
+    session: &mut Session,
+    command: &str,
+    report: &Output,
+    outcomes: &[Outcome],
+) -> Attempt {
     let goal = command.split(' ').nth(1).unwrap_or_default();
     if goal == "lab" {
         return open_lab(session, command);
@@ -68,7 +73,7 @@ fn type_command(session: &mut Session, command: &str, outcomes: &[Outcome]) -> A
     if goal == "shrink" && !session.is_simulated() {
         return start_shrinking(session, command);
     }
-    let ran = session.run(command)?;
+    let ran = session.reproduce(command, report)?;
     let (output, symptom) = (&ran.output, session.case.subject.symptom);
     if !["simulate", "run", "test", "shrink"].contains(&goal) || command.contains("cargo run") {
         // `Session::run` has checked that it is accepted.

@@ -208,11 +208,11 @@ pub fn check_story(session: &mut Session, output: &Output, smallest: SmallestRun
 }
 
 /// A shrunk scenario is a regression test.
-pub fn check_regression_test(session: &mut Session, scenario: &str) -> Attempt {
+pub fn check_regression_test(session: &mut Session, report: &Output, scenario: &str) -> Attempt {
     session.sandbox.write("smallest.toml", scenario);
     let right = session.run(&session.scenario_line("right", "smallest.toml"))?;
     session.check(ShrunkScenariosAreTests, right.is_valid(), &right.output, "the fix doesn't pass");
-    let wrong = session.run(&session.scenario_line("wrong", "smallest.toml"))?;
+    let wrong = session.reproduce(&session.scenario_line("wrong", "smallest.toml"), report)?;
     let fails = wrong.shows(session.case.subject.symptom);
     session.expect(ShrunkScenariosAreTests, fails, &wrong.output, "the bug isn't found")
 }

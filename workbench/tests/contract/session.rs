@@ -10,6 +10,9 @@ use crate::sandbox::{Job, Output, Sandbox};
 use crate::stored::{Outcome, Stored};
 use crate::subjects::Symptom;
 
+/// How many times a flaky scenario is run again, until it fails.
+const FLAKY_RETRIES: usize = 10;
+
 /// The file that [`Variation::Scenario`] runs.
 pub const SCENARIO: &str = "my scenario.toml";
 
@@ -77,6 +80,20 @@ impl Session {
         self.review(&output)?;
         let stored = self.latest().filter(|after| Some(after) != before.as_ref());
         Ok(Ran { output, outcome: stored.as_ref().and_then(Stored::outcome), stored })
+    }
+
+    /// Runs a command line that should reproduce the failure in `report`. Real processes may shrink to a flaky scenario.
+    /// If the report says so, this repeats the command while it passes, as a user would.
+    pub fn reproduce(&mut self, line: &str, report: &Output) -> Attempt<Ran> {
+        let is_flaky = report.says("you may have to run it several times");
+        let retries = if is_flaky { FLAKY_RETRIES } else { 0 };
+        for _ in 0..retries {
+            let ran = self.run(line)?;
+            if !ran.is_valid() {
+                return Ok(ran);
+            }
+        }
+        self.run(line)
     }
 
     /// Presses Ctrl-C, and checks the rules that hold for all output.
