@@ -55,6 +55,8 @@ pub(crate) struct Confirmed<R> {
     repeats: Reliability,
     /// Whether the case failed when it ran alone. This is tried only if failures are flaky.
     fails_alone: Option<bool>,
+    /// Whether the case has replaced a smaller one that never failed alone.
+    has_fallen_back: bool,
 }
 
 impl<R: CaseRun> Confirmed<R> {
@@ -66,7 +68,7 @@ impl<R: CaseRun> Confirmed<R> {
     pub fn reliability(&self) -> String {
         let Reliability { runs, failed } = self.repeats;
         let repeats = format!("It failed again in {failed} of {runs} repeats");
-        match self.fails_alone {
+        let sentences = match self.fails_alone {
             _ if runs == 0 => "It failed once, and was not repeated.".to_owned(),
             Some(false) => format!(
                 "{repeats}. It always passed when it ran alone. Either the failure is rare, or concurrent runs share a file \
@@ -74,6 +76,10 @@ impl<R: CaseRun> Confirmed<R> {
             ),
             _ if failed == runs => format!("{repeats}."),
             _ => format!("{repeats}, so you may have to run it several times."),
+        };
+        match self.has_fallen_back {
+            true => sentences + " A smaller scenario failed too, but not when it ran alone.",
+            false => sentences,
         }
     }
 
@@ -128,10 +134,10 @@ fn shrink<E: Executor>(
     let mut search = Rounds::new(case, failure, run);
     search.rounds = first_rounds;
     let is_cut_short = failure != MISSED_TARGETS && search.run(executor, should_continue).is_err();
-    let Rounds { trials, rounds, runs, fails_alone, .. } = search;
+    let Rounds { trials, rounds, runs, fails_alone, has_fallen_back, .. } = search;
     let Trial { case: smallest, run, repeats, .. } = trials.into_best();
     let shrunk = Shrunk { case: smallest, failure, from: case.size(), runs, is_cut_short };
-    Ok(Confirmed { shrunk, run, rounds, repeats, fails_alone })
+    Ok(Confirmed { shrunk, run, rounds, repeats, fails_alone, has_fallen_back })
 }
 
 /// Runs a case several times at once, and returns the first run that fails.

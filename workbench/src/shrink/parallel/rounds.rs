@@ -1,5 +1,6 @@
 //! The rounds of a search for a smaller failing case. Each round runs simpler versions of the best case in parallel.
 
+use std::cmp::Reverse;
 use std::iter::repeat_n;
 use std::time::Duration;
 
@@ -36,7 +37,7 @@ const HEDGE: usize = 3;
 const FEW_OPERATIONS: usize = 12;
 
 /// How many times a flaky case is run alone. If it never fails alone, concurrent runs may have caused its failures.
-const ATTEMPTS_ALONE: usize = 3;
+pub(super) const ATTEMPTS_ALONE: usize = 3;
 
 pub struct Progress<'a> {
     pub best: &'a Case,
@@ -56,6 +57,8 @@ pub(super) struct Rounds<R> {
     spares_isolated_nodes: bool,
     /// Whether the best case failed when it ran alone. `None` unless that was tried.
     pub fails_alone: Option<bool>,
+    /// Whether the best case has replaced a smaller one that never failed alone.
+    pub has_fallen_back: bool,
     pub trials: Trials<R>,
     /// The edits behind the last round's runners-up. The next round tries these edits on the best case.
     edits: Vec<Edit>,
@@ -74,6 +77,7 @@ impl<R: CaseRun> Rounds<R> {
             original: run.symptoms(failure),
             spares_isolated_nodes: case.is_partitioned_only_by_checks(),
             fails_alone: None,
+            has_fallen_back: false,
             trials: Trials::new(case, run),
             edits: vec![],
             rounds: 0,
@@ -123,14 +127,14 @@ impl<R: CaseRun> Rounds<R> {
         let repeats = self.repeat(&finalists, executor, should_continue)?;
         self.trials.decide(&finalists, &repeats);
         let winner = self.trials.best().case.clone();
-        self.fails_alone = self.run_alone(&winner, executor, should_continue)?;
+        self.run_alone(&winner, executor, should_continue)?;
         if self.fails_alone == Some(false) {
             self.fall_back(executor, should_continue)?;
         }
         Ok(())
     }
 
-    /// Replaces a best case that never fails alone with a larger case that does, if there is one.
+    /// Tries to replace a best case that never fails alone with a larger case that does.
     ///
     /// If a failure depends on a threshold, such as the size of a disk, each simplification makes it a little rarer. Some
     /// of a round's many candidates still fail by chance, so the search can end with a case that almost never fails.
@@ -144,13 +148,17 @@ impl<R: CaseRun> Rounds<R> {
             return Ok(());
         }
         let repeats = self.repeat(&cases, executor, should_continue)?;
-        let usually_fails = |(_, repeats): &(&Case, Reliability)| repeats.failed > REPEATS / 2;
-        for (case, repeats) in cases.iter().zip(repeats).filter(usually_fails) {
-            if self.run_alone(case, executor, should_continue)? == Some(true) {
-                self.trials.choose(case, repeats);
-                self.fails_alone = Some(true);
-                break;
-            }
+        // Of the cases that fail most often, this takes the first, which is the smallest.
+        let steadiest =
+            cases.iter().zip(repeats).min_by_key(|(_, repeats)| Reverse(repeats.failed));
+        let Some((case, repeats)) = steadiest.filter(|(_, repeats)| repeats.failed > REPEATS / 2)
+        else {
+            return Ok(());
+        };
+        self.run_alone(case, executor, should_continue)?;
+        if self.fails_alone == Some(true) {
+            self.trials.choose(case, repeats);
+            self.has_fallen_back = true;
         }
         Ok(())
     }
@@ -178,14 +186,14 @@ impl<R: CaseRun> Rounds<R> {
         Ok(repeats)
     }
 
-    /// Whether `case` fails when it runs alone, or `None` if it couldn't be run. Concurrent runs can cause a flaky
-    /// failure if their nodes share a file or a port.
+    /// Runs `case` alone until it fails, and sets `fails_alone` after each run. Concurrent runs can cause a flaky failure
+    /// if their nodes share a file or a port.
     fn run_alone(
         &mut self,
         case: &Case,
         executor: &mut impl Executor<Run = R>,
         should_continue: &mut dyn FnMut(Progress) -> bool,
-    ) -> Result<Option<bool>, Over> {
+    ) -> Result<(), Over> {
         for ended in 0..ATTEMPTS_ALONE {
             executor.start_alone(case.clone());
             let run = loop {
@@ -199,12 +207,13 @@ impl<R: CaseRun> Rounds<R> {
                 }
             };
             self.runs += 1;
-            let fails = run.ok().map(|run| self.has_same_failure(&run));
-            if fails != Some(false) {
-                return Ok(fails);
+            let Ok(run) = run else { break };
+            self.fails_alone = Some(self.has_same_failure(&run));
+            if self.fails_alone == Some(true) {
+                break;
             }
         }
-        Ok(Some(false))
+        Ok(())
     }
 
     /// The untried cases that could replace the best one.

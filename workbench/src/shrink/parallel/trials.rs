@@ -128,14 +128,18 @@ impl<R> Trials<R> {
     }
 
     /// Up to `count` failing cases that are larger than the best one, smallest first. Similar cases tend to be equally
-    /// flaky, so this takes only the largest case with at most 1, 2, 4, 8, … operations.
+    /// flaky, so this takes only the largest case with at most 1, 2, 4, 8, … operations. The largest case of all
+    /// is always included.
     pub fn fallbacks(&self, count: usize) -> Vec<Case> {
         let mut larger: Vec<_> =
             self.failing.iter().filter(|trial| trial.size > self.best().size).collect();
         larger.sort_compact_by_key(|trial| trial.size);
         let limit = |trial: &Trial<R>| trial.size.operations.next_power_of_two();
         let groups = larger.chunk_by(|one, other| limit(one) == limit(other));
-        groups.filter_map(|group| Some(group.last()?.case.clone())).take(count).collect()
+        let mut cases: Vec<_> =
+            groups.filter_map(|group| Some(group.last()?.case.clone())).collect();
+        let largest = cases.pop();
+        cases.into_iter().take(count - 1).chain(largest).collect()
     }
 
     /// The cases that still need repeats, best first. The list stops at the first case that has had all its repeats.
