@@ -17,7 +17,7 @@
 //!
 //! A single failure may be due to chance, so the next round also repeats the best case. If that case rarely fails, the
 //! search falls back to a larger case (see `trials`). If any case was flaky, an extra round of repeats picks the winner
-//! and measures its failure rate. Finally, the winner runs alone, because concurrent runs can disturb each other.
+//! and measures its failure rate. That winner then runs alone, because concurrent runs can disturb each other.
 //! If it never fails alone, one more round looks for a larger case that does.
 //!
 //! Shrinking never shortens the recovery time, because a correct node could then fail just for being slow.

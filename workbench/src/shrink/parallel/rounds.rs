@@ -148,17 +148,19 @@ impl<R: CaseRun> Rounds<R> {
             return Ok(());
         }
         let repeats = self.repeat(&cases, executor, should_continue)?;
-        // Of the cases that fail most often, this takes the first, which is the smallest.
-        let steadiest =
-            cases.iter().zip(repeats).min_by_key(|(_, repeats)| Reverse(repeats.failed));
-        let Some((case, repeats)) = steadiest.filter(|(_, repeats)| repeats.failed > REPEATS / 2)
-        else {
-            return Ok(());
-        };
-        self.run_alone(case, executor, should_continue)?;
-        if self.fails_alone == Some(true) {
-            self.trials.choose(case, repeats);
-            self.has_fallen_back = true;
+        let usually_fails = |&index: &usize| repeats[index].failed > REPEATS / 2;
+        // Of the cases that fail most often, this is the smallest. If its repeats only disturbed each other, the
+        // largest case may still show a real bug.
+        let steadiest = (0..cases.len()).min_by_key(|&index| Reverse(repeats[index].failed));
+        let largest = Some(cases.len() - 1).filter(|&index| Some(index) != steadiest);
+        for index in steadiest.into_iter().chain(largest).filter(usually_fails) {
+            // `fails_alone` stays false unless this case fails alone, and so becomes the best case.
+            self.run_alone(&cases[index], executor, should_continue)?;
+            if self.fails_alone == Some(true) {
+                self.trials.choose(&cases[index], repeats[index]);
+                self.has_fallen_back = true;
+                break;
+            }
         }
         Ok(())
     }
@@ -194,11 +196,11 @@ impl<R: CaseRun> Rounds<R> {
         executor: &mut impl Executor<Run = R>,
         should_continue: &mut dyn FnMut(Progress) -> bool,
     ) -> Result<(), Over> {
+        let best = &self.trials.best().case;
         for ended in 0..ATTEMPTS_ALONE {
             executor.start_alone(case.clone());
             let run = loop {
-                let progress =
-                    Progress { best: case, round: self.rounds, ended, runs: ATTEMPTS_ALONE };
+                let progress = Progress { best, round: self.rounds, ended, runs: ATTEMPTS_ALONE };
                 if !should_continue(progress) {
                     return Err(Over);
                 }

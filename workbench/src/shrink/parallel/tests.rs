@@ -227,6 +227,16 @@ fn a_case_that_never_fails_alone_gives_way_to_a_larger_one() {
 }
 
 #[test]
+fn the_largest_case_is_chosen_if_no_smaller_one_fails_alone() {
+    // Like concurrent runs that share a file, cases with a few operations fail in all their repeats, but not alone.
+    let is_lucky = |case: &Case, earlier| {
+        passes_alone(case, earlier) || (case.operations().len() <= 64 && earlier > REPEATS)
+    };
+    let confirmed = never_retries(is_lucky).shrink(&partitioned());
+    assert!(confirmed.shrunk.case.operations().len() > 64, "{}", confirmed.describe(1.0));
+}
+
+#[test]
 fn the_fallbacks_differ_in_size_and_include_the_largest_case() {
     let (case, _) = never_retries(|_, _| false).sweep(&partitioned());
     let with = |count: usize| case.with(&case.operations()[..count], &[]);
