@@ -196,8 +196,8 @@ impl<R: CaseRun> Rounds<R> {
         executor: &mut impl Executor<Run = R>,
         should_continue: &mut dyn FnMut(Progress) -> bool,
     ) -> Result<(), Over> {
-        let best = &self.trials.best().case;
         for ended in 0..ATTEMPTS_ALONE {
+            let best = &self.trials.best().case;
             executor.start_alone(case.clone());
             let run = loop {
                 let progress = Progress { best, round: self.rounds, ended, runs: ATTEMPTS_ALONE };
@@ -212,6 +212,8 @@ impl<R: CaseRun> Rounds<R> {
             let Ok(run) = run else { break };
             self.fails_alone = Some(self.has_same_failure(&run));
             if self.fails_alone == Some(true) {
+                // Report this run, because no other run can have disturbed it.
+                self.trials.replace_run(case, run);
                 break;
             }
         }

@@ -21,6 +21,8 @@ const COUNTER: &str =
 struct FakeRun {
     run: JudgedRun,
     is_lucky: bool,
+    /// How many runs had ended before this one.
+    position: usize,
 }
 
 impl CaseRun for FakeRun {
@@ -69,7 +71,7 @@ impl FakeExecutor {
 
     fn simulate(&self, case: &Case, is_lucky: bool) -> FakeRun {
         let run = judge_run(self.program.clone(), &case.as_options().unwrap(), case.seed);
-        FakeRun { run: run.unwrap(), is_lucky }
+        FakeRun { run: run.unwrap(), is_lucky, position: self.ended.len() }
     }
 }
 
@@ -218,8 +220,10 @@ fn passes_alone(case: &Case, earlier: usize) -> bool {
 
 #[test]
 fn a_case_that_never_fails_alone_gives_way_to_a_larger_one() {
-    let confirmed = never_retries(passes_alone).shrink(&partitioned());
+    let mut executor = never_retries(passes_alone);
+    let confirmed = executor.shrink(&partitioned());
     assert!(confirmed.shrunk.case.operations().len() > 1, "{}", confirmed.describe(1.0));
+    assert_eq!(confirmed.run.position, executor.ended.len() - 1, "the run alone is reported");
     assert_eq!(
         confirmed.reliability(),
         "It failed again in 5 of 5 repeats. A smaller scenario failed too, but not when it ran alone."

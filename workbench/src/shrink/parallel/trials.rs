@@ -31,7 +31,7 @@ pub struct Trial<R> {
     pub case: Case,
     pub size: Size,
     clutter: Clutter,
-    /// The first run in which the case failed.
+    /// A run in which the case failed: the one that ran alone, or else the first.
     pub run: R,
     pub repeats: Reliability,
     /// Whether the case has also passed at least once.
@@ -86,6 +86,13 @@ impl<R> Trials<R> {
             (None, None) => self.passing.push(case.clone()),
         }
         self.failing.sort_compact_by(|one, other| one.rank().cmp(&other.rank()));
+    }
+
+    /// Replaces the failed run that is kept for `case`.
+    pub fn replace_run(&mut self, case: &Case, run: R) {
+        if let Some(trial) = self.failing.iter_mut().find(|trial| trial.case == *case) {
+            trial.run = run;
+        }
     }
 
     pub fn has_tried(&self, case: &Case) -> bool {
