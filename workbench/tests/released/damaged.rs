@@ -20,11 +20,11 @@ fn half(text: &str) -> String {
     text[..text.len() / 2].to_owned()
 }
 
-/// Damages a file in the third release's store. Asserts that every command rejects the folder and
+/// Damages a file in the store of d4d4841. Asserts that every command rejects the folder and
 /// changes no file. Returns the error message of `workbench report`.
 #[track_caller]
 fn refusal(folder: &str, name: &str, damage: impl Fn(&str) -> String, commands: &[&str]) -> String {
-    let store = store("3");
+    let store = store("d4d4841");
     let folder = store.path().join(folder);
     let path = folder.join(name);
     fs::write(&path, damage(&fs::read_to_string(&path).unwrap())).unwrap();
@@ -109,7 +109,7 @@ fn a_mistake_is_named_with_its_line() {
 #[test]
 fn damaged_results_are_replaced() {
     for name in ["results.json", "results.edn", "summary.json", "report.html", "trace.json"] {
-        let store = store("3");
+        let store = store("d4d4841");
         let folder = store.path().join(RUN);
         let (status, words) = workbench("check", &folder);
         assert_eq!(status, 1, "{words}");

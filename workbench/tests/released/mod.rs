@@ -1,11 +1,12 @@
-//! Tests that stores written by earlier releases still open.
+//! Tests that data stored by earlier releases still opens.
 //!
-//! `1` was written by commit b6e8ecf, `2` by 21b685c, `3` by d4d4841 and `6` by 665dc77c. Pages and pictures are omitted.
-//! Most messages were removed from the broadcasts in `1` and `2`, and some operations from `1`. Their counts were adjusted.
+//! Each folder in `stores` is named after the commit that wrote it. Pages, pictures and traces are omitted. Most messages
+//! were removed from the broadcasts of b6e8ecf and 21b685c, and some operations from b6e8ecf. Their counts were adjusted.
 
 mod auto_traits;
 mod damaged;
 mod earlier_stages;
+mod every_folder;
 mod names;
 mod other_forms;
 mod plan_source;
@@ -24,11 +25,15 @@ use crate::page::index::rows;
 use crate::page::stored::{count, text};
 
 /// A temporary copy of a release's store, because opening a run writes its page into the store.
-fn store(version: &str) -> TempDir {
+fn store(commit: &str) -> TempDir {
     let root = tempfile::tempdir().unwrap();
-    let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(version);
-    copy(&released, root.path());
+    copy(&released("stores").join(commit), root.path());
     root
+}
+
+/// The path of a file or a folder beside this file.
+fn released(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(name)
 }
 
 fn copy(from: &Path, to: &Path) {
@@ -76,7 +81,7 @@ fn index(root: &Path) -> Vec<Vec<String>> {
 
 #[test]
 fn the_index_knows_runs_and_sweeps_of_the_first_version() {
-    let store = store("1");
+    let store = store("b6e8ecf");
     let expected = [
         [
             "! No verdict n0 exited with status 3, while the cluster was set up",
@@ -123,7 +128,7 @@ fn the_index_knows_runs_and_sweeps_of_the_first_version() {
 
 #[test]
 fn the_index_knows_runs_and_sweeps_of_the_second_version() {
-    let rows = index(store("2").path());
+    let rows = index(store("21b685c").path());
     let verdicts: Vec<&str> = rows.iter().map(|row| row[0].as_str()).collect();
     assert_eq!(verdicts, ["✓ Valid", "✗ Invalid 10 of 20 runs failed", "✓ Valid"]);
     assert_eq!(rows[1][4..], ["4.47 3.39 to 5.94", "11118 ms max 13000 ms", "72"]);
@@ -131,39 +136,8 @@ fn the_index_knows_runs_and_sweeps_of_the_second_version() {
 }
 
 #[test]
-fn every_released_run_still_gets_a_report_and_the_same_verdict() {
-    for (version, run, status, verdict, messages) in [
-        ("1", "broadcast/20261217T210157.438", 1, "✗ Invalid", "45 ("),
-        ("1", "echo/20261217T210159.651", 0, "✓ Valid", "110 ("),
-        ("1", "echo/20261217T210222.477", 254, "! No verdict", ""),
-        ("2", "broadcast/20261217T213856.507", 0, "✓ Valid", "60 ("),
-        ("2", "echo/20261217T213856.812", 0, "✓ Valid", "28 ("),
-        ("2", "sweep/20261217T213856.718/example", 1, "✗ Invalid", "15 ("),
-        ("3", "broadcast/20261222T124018.184Z", 1, "✗ Invalid", "15 ("),
-        ("3", "txn-list-append/20261222T123934.137Z", 0, "✓ Valid", "86 ("),
-        ("3", "sweep/20261222T124012.844Z/example", 1, "✗ Invalid", "15 ("),
-    ] {
-        let store = store(version);
-        let folder = store.path().join(run);
-        let title = text(&page(&folder), "h1");
-        assert!(title.starts_with(verdict), "{run}: {title}");
-        assert_eq!(workbench("trace", &folder).0, 0, "{run}");
-        if status < 254 {
-            let (drawn, picture) = workbench("diagram", &folder);
-            assert!(drawn == 0 && picture.starts_with("<svg"), "{run}: {picture}");
-        }
-        // Check twice, because the first check rewrites the files in the current format.
-        for _ in 0..2 {
-            let (checked, words) = workbench("check", &folder);
-            assert_eq!(checked, status, "{run}: {words}");
-            assert!(words.contains(messages), "{run}: {words}");
-        }
-    }
-}
-
-#[test]
 fn a_lost_value_of_the_first_version_is_explained() {
-    let store = store("1");
+    let store = store("b6e8ecf");
     let (_, words) = workbench("check", &store.path().join("broadcast/20261217T210157.438"));
     for expected in [
         "Values          110: 94 stable",
@@ -176,16 +150,16 @@ fn a_lost_value_of_the_first_version_is_explained() {
 }
 
 #[test]
-fn the_page_of_every_released_sweep_is_drawn() {
-    for (version, sweep, title, failing, replays) in [
-        ("1", "20261217T210210.253", "✗ Invalid 7 of 8 runs failed", 7, 0),
-        ("2", "20261217T213856.718", "✗ Invalid 10 of 20 runs failed", 10, 1),
-        ("3", "20261222T124012.844Z", "✗ Invalid 19 of 30 runs failed", 19, 1),
+fn the_page_of_a_sweep_lists_its_failures_and_replays_its_example() {
+    for (commit, sweep, title, failing, replays) in [
+        ("b6e8ecf", "20261217T210210.253", "✗ Invalid 7 of 8 runs failed", 7, 0),
+        ("21b685c", "20261217T213856.718", "✗ Invalid 10 of 20 runs failed", 10, 1),
+        ("d4d4841", "20261222T124012.844Z", "✗ Invalid 19 of 30 runs failed", 19, 1),
     ] {
-        let store = store(version);
+        let store = store(commit);
         let page = page(&store.path().join("sweep").join(sweep));
         assert_eq!(text(&page, "h1"), title);
-        assert_eq!(count(&page, ".failing tbody tr"), failing, "version {version}");
-        assert_eq!(count(&page, "#replay run-replay"), replays, "version {version}");
+        assert_eq!(count(&page, ".failing tbody tr"), failing, "{commit}");
+        assert_eq!(count(&page, "#replay run-replay"), replays, "{commit}");
     }
 }

@@ -31,7 +31,7 @@ fn spaced(text: &str) -> String {
 
 /// The exit status of `workbench check` and what it says, without the path of the store.
 fn check(run: &str, name: &str, save: impl Fn(&str) -> String) -> (i32, String) {
-    let store = store("3");
+    let store = store("d4d4841");
     let folder = store.path().join(run);
     let path = folder.join(name);
     fs::write(&path, save(&fs::read_to_string(&path).unwrap())).unwrap();
@@ -73,7 +73,7 @@ fn another_encoding_is_named_with_the_command_that_converts_it() {
         ),
     ] {
         for name in ["run.json", "journal.jsonl"] {
-            let store = store("3");
+            let store = store("d4d4841");
             let folder = store.path().join(RUNS[0]);
             fs::write(folder.join(name), bytes).unwrap();
             let (status, said) = workbench("check", &folder);

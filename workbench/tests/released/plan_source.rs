@@ -1,6 +1,6 @@
 //! A small scenario is checked more leniently than a seed's run, so `run.json` must say which of the two a run is.
 //!
-//! Both runs in `6` have only a `cas` on a missing key, which fails. That is valid in a scenario, and invalid otherwise.
+//! Two runs of 665dc77c have only a `cas` on a missing key, which fails. That is valid in a scenario, and invalid otherwise.
 
 use std::fs;
 use std::path::Path;
@@ -20,7 +20,7 @@ fn run_file(folder: &Path) -> Json {
 
 #[test]
 fn a_run_without_a_stored_plan_source_keeps_its_verdict_and_gains_one() {
-    let store = store("6");
+    let store = store("665dc77c");
     for (run, source, status) in RUNS {
         let folder = store.path().join(run);
         assert_eq!(run_file(&folder).get("plan-source"), None);
@@ -32,7 +32,7 @@ fn a_run_without_a_stored_plan_source_keeps_its_verdict_and_gains_one() {
 
 #[test]
 fn the_stored_plan_source_selects_the_rules_whatever_the_introduction_says() {
-    let store = store("6");
+    let store = store("665dc77c");
     for (run, ..) in RUNS {
         let folder = store.path().join(run);
         for (_, source, status) in RUNS {

@@ -189,11 +189,11 @@ fn a_partition_lasts_until_the_next_one_or_the_heal() {
 #[test]
 fn the_scenarios_of_released_runs_still_run() {
     let run_again = run_scenario::<broadcast_3c::Server>(include_str!(
-        "../released/2/broadcast/20261217T213856.507/scenario.toml"
+        "../released/stores/21b685c/broadcast/20261217T213856.507/scenario.toml"
     ));
     assert_eq!((run_again.results.stats.total.ok, run_again.results.findings()), (43, vec![]));
     let run_again = run_scenario::<echo::Server>(include_str!(
-        "../released/2/echo/20261217T213856.812/scenario.toml"
+        "../released/stores/21b685c/echo/20261217T213856.812/scenario.toml"
     ));
     assert_eq!((run_again.results.stats.total.ok, run_again.results.findings()), (13, vec![]));
 }
