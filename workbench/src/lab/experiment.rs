@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use world::checker::Targets;
-use world::compact::SortCompact;
 use world::error::Error;
 use world::names::NodeNames;
 use world::network::faults::{MessageFault, MessagePlace};
@@ -128,7 +127,7 @@ impl Experiment {
     /// Renders the scenario and parses it again, so that the lab runs exactly what `make simulate` would.
     pub(super) fn prepare(&self, cluster: &Options) -> Result<Prepared, Error> {
         let mut in_order: Vec<&LabStep> = self.steps.iter().filter(|step| !step.off).collect();
-        in_order.sort_compact_by(|one, other| one.at.total_cmp(&other.at));
+        in_order.sort_by(|one, other| one.at.total_cmp(&other.at));
         let mut translator = Translator { options: cluster, cut: Links::new() };
         let (mut steps, mut faults) = (vec![], vec![]);
         for LabStep { at, what, .. } in in_order {

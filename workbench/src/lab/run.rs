@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
 use world::checker::Verdict;
-use world::compact::SortCompact;
 use world::error::Error;
 use world::random;
 use world::record::history::{Event, Kind};
@@ -238,7 +237,7 @@ fn positions(run: &FinishedRun, window: &MessageWindow) -> Result<Vec<usize>, Er
         let link = [message.src, message.dest];
         links.entry(link).or_default().extend((!message.duplicate).then_some(message.id));
     })?;
-    links.values_mut().for_each(|ids| ids.sort_compact());
+    links.values_mut().for_each(|ids| ids.sort());
     let positions = in_order(window).into_iter().map(|message| {
         let ids = links.get(&[message.src, message.dest]);
         let ids = ids.filter(|_| message.is_between_servers());

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 
 use clap::ValueEnum;
 use world::checker::Finding;
-use world::compact::SortCompact;
 use world::record::history::with_reason;
 use world::text::{counted, joined, plural};
 use world::workload::WorkloadKind;
@@ -135,7 +134,7 @@ impl RunGroups {
             _ => true,
         });
         let mut groups: Vec<_> = warned.map(|(_, group)| group).collect();
-        groups.sort_compact_by_key(|group| Reverse(group.runs));
+        groups.sort_by_key(|group| Reverse(group.runs));
         groups
     }
 
@@ -168,7 +167,7 @@ impl RunGroups {
     fn pass(&mut self, outcome: &SeedOutcome) {
         let mut shapes: Vec<&str> =
             outcome.partitions.iter().map(|partition| partition.shape.name()).collect();
-        shapes.sort_compact();
+        shapes.sort();
         shapes.dedup();
         let has_outages = outcome.kills + outcome.pauses > 0;
         let faults =
@@ -217,14 +216,14 @@ impl RunGroups {
     /// The runs that failed, the largest group first.
     pub fn failed(&self) -> Vec<&FailedRuns> {
         let mut groups: Vec<_> = self.failed.values().collect();
-        groups.sort_compact_by_key(|group| Reverse(group.runs));
+        groups.sort_by_key(|group| Reverse(group.runs));
         groups
     }
 
     /// The runs that passed, the largest group first.
     pub fn passed(&self) -> Vec<&PassedRuns> {
         let mut groups: Vec<_> = self.passed.values().collect();
-        groups.sort_compact_by_key(|group| Reverse(group.runs));
+        groups.sort_by_key(|group| Reverse(group.runs));
         groups
     }
 }

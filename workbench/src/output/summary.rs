@@ -3,7 +3,6 @@
 use std::fmt::Display;
 
 use world::checker::{Availability, AvailabilityResults, Counts, Failures, Verdict};
-use world::compact::SortCompact;
 use world::record::history::{Failure, History, Value, with_reason};
 use world::record::holds;
 use world::record::invalid_output::{InvalidOutput, InvalidOutputOf};
@@ -198,7 +197,7 @@ impl Summary {
         if reasons.is_empty() {
             return;
         }
-        reasons.sort_compact_by_key(|(_, failures)| std::cmp::Reverse(failures.count));
+        reasons.sort_by_key(|(_, failures)| std::cmp::Reverse(failures.count));
         let reasons = reasons.into_iter().map(|(reason, Failures { count, text })| {
             format!("{} ({count})", with_reason(reason, &cut(text, MAX_ERROR_CHARS)))
         });

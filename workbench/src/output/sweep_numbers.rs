@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use world::checker::{Finding, at_points};
-use world::compact::SortCompact;
 use world::text::counted;
 
 use super::seed_outcome::{FEW_OPERATIONS, VACUOUS_SCENARIO};
@@ -100,7 +99,7 @@ impl Spread {
     /// The spread of `values`, or `None` if there are none.
     pub fn of(values: &[f64]) -> Option<Spread> {
         let mut values = values.to_vec();
-        values.sort_compact_by(f64::total_cmp);
+        values.sort_by(f64::total_cmp);
         let [min, p50, p95, max] = at_points(&values, [0.0, 0.5, 0.95, 1.0])?;
         Some(Spread { min, p50, p95, max })
     }

@@ -9,7 +9,6 @@ use std::io::{self, BufRead};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 use world::checker::Availability;
-use world::compact::SortCompact;
 use world::error::Error;
 use world::json::fields::without_place;
 use world::json::file::{read_list, read_value};
@@ -142,7 +141,7 @@ fn lines_by_node(lines: &BTreeMap<String, Json>, nodes: &[String]) -> Vec<Json> 
     let position =
         |name: &String| nodes.iter().position(|node| node == name).unwrap_or(nodes.len());
     let mut lines: Vec<_> = lines.iter().collect();
-    lines.sort_compact_by_key(|(name, _)| position(name));
+    lines.sort_by_key(|(name, _)| position(name));
     let of_node = |(name, lines): (&String, &Json)| json!({"node": name, "count": lines["count"], "first": lines["first"]});
     lines.into_iter().map(of_node).collect()
 }

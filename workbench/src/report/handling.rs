@@ -13,7 +13,7 @@
 //! message with its value. Then we ask which of the node's messages before that effect belong to other work. Without such
 //! evidence, a request counts as handled when it arrived.
 
-use world::compact::{IndexMap, SortCompact};
+use world::compact::IndexMap;
 use world::json::fields::Fields;
 use world::record::values_in::values_in;
 
@@ -29,7 +29,7 @@ impl HandlingOrder {
     pub fn of(window: &MessageWindow) -> HandlingOrder {
         let mut messages: Vec<&Message> = window.messages.iter().collect();
         messages.retain(|message| !message.duplicate);
-        messages.sort_compact_by_key(|message| (message.sent, message.id));
+        messages.sort_by_key(|message| (message.sent, message.id));
 
         let add = window.workload().values();
         let is_add = |request: &Message| {

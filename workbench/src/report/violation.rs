@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use runner::cluster::failure;
 use world::checker::Finding;
-use world::compact::SortCompact;
 use world::endpoint::Endpoint;
 use world::record::claims::Conflict;
 use world::record::history::{Event, History, Operation, Value};
@@ -171,7 +170,7 @@ impl FirstViolation {
             };
             let mut final_reads: Vec<_> =
                 history.pairs().filter(reveals).map(|pair| Symptom::of(history, pair)).collect();
-            final_reads.sort_compact_by_key(|read| read.at);
+            final_reads.sort_by_key(|read| read.at);
             return Evidence { symptoms: self.symptoms(info, history), missing: None, final_reads };
         };
         let mut last_reads = vec![None; info.nodes.count()];
@@ -215,7 +214,7 @@ impl FirstViolation {
         operations.extend(
             self.events.iter().map(|event| Symptom::without_operation(event.node, event.at)),
         );
-        operations.sort_compact_by_key(|symptom| symptom.at);
+        operations.sort_by_key(|symptom| symptom.at);
         operations
     }
 }
@@ -278,7 +277,7 @@ pub(crate) fn leading_messages(
                     && !chosen.contains(&message.id)
             };
             let mut relevant: Vec<_> = instant.iter().filter(is_relevant).collect();
-            relevant.sort_compact_by_key(|message| symptom.is_at_an_end_of(message));
+            relevant.sort_by_key(|message| symptom.is_at_an_end_of(message));
             // Take all of this instant's messages or none, because showing only some would mislead. But if that would
             // leave the symptom without any messages, take as many as fit, starting with its own node's.
             let capacity = limit - chosen.len();

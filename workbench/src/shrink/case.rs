@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use serde_json::Value as Json;
-use world::compact::{CollectCompact, IndexSet, SortCompact};
+use world::compact::{CollectCompact, IndexSet};
 use world::endpoint::Endpoint;
 use world::error::Error;
 use world::names::NodeNames;
@@ -97,7 +97,7 @@ impl Case {
         let mut steps: Vec<Step> = spans.iter().flatten().cloned().collect();
         steps.extend(operations.iter().cloned());
         // The sort is stable, so a fault stays ahead of an operation at the same moment.
-        steps.sort_compact_by_key(|step| step.at);
+        steps.sort_by_key(|step| step.at);
         self.with_steps(steps)
     }
 

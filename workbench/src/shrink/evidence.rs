@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use world::compact::{IndexMap, SortCompact};
+use world::compact::IndexMap;
 use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use world::record::journal::Fate;
 use world::record::recording::Recording;
@@ -83,7 +83,7 @@ pub fn message_faults(run: &FinishedRun) -> MessageFaults {
         return MessageFaults::default();
     }
     // A duplicate has the ID of its original, so sorting puts it directly after the original.
-    messages.sort_compact();
+    messages.sort();
     let mut sent = IndexMap::default();
     let faults = messages.into_iter().filter_map(|(_, is_duplicated, (src, dest), is_lost)| {
         let nth = sent.entry((src, dest)).or_default();

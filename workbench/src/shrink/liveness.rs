@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use world::checker::Finding;
-use world::compact::SortCompact;
 use world::plan::generator::Assignment;
 use world::plan::node_faults::NodeFault;
 use world::plan::scenario::{Action, FaultKind, Step};
@@ -113,7 +112,7 @@ impl Case {
         });
         let mut later: Vec<Step> =
             self.downtime_faults(history).into_iter().chain(probes).collect();
-        later.sort_compact_by_key(|step| step.at);
+        later.sort_by_key(|step| step.at);
         let end = later
             .last()
             .map_or(start, |step| step.at + Duration::from_millis(1))

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use chrono::{DateTime, Utc};
-use world::compact::SortCompact;
 use world::error::Error;
 
 use super::folder_name::began;
@@ -33,7 +32,7 @@ fn folders_of_group(group: &Path) -> Result<Vec<(DateTime<Utc>, Store)>, Error> 
 
 fn newest_first(folders: impl IntoIterator<Item = (DateTime<Utc>, Store)>) -> Vec<Store> {
     let mut folders: Vec<_> = folders.into_iter().collect();
-    folders.sort_compact_by(|(began, store), (other_began, other)| {
+    folders.sort_by(|(began, store), (other_began, other)| {
         other_began.cmp(began).then_with(|| store.path.cmp(&other.path))
     });
     folders.into_iter().map(|(_, store)| store).collect()

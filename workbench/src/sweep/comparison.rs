@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::{Display, Write};
 
 use world::checker::{Finding, Verdict, at_points};
-use world::compact::{CollectCompact, SortCompact};
+use world::compact::CollectCompact;
 use world::error::Error;
 use world::text::{counted, truncate, wrap};
 
@@ -211,7 +211,7 @@ impl Runs<'_> {
     ) -> String {
         let judged = self.0.iter().filter(|run| run.verdict.is_some());
         let mut numbers: Vec<f64> = judged.filter_map(|run| number(run)).collect();
-        numbers.sort_compact_by(f64::total_cmp);
+        numbers.sort_by(f64::total_cmp);
         let Some(points) = at_points(&numbers, [0.0, 0.5, 1.0]) else { return "-".into() };
         let [least, median, most] = points.map(display);
         let range = if least == most { "".into() } else { format!(" ({least} to {most})") };

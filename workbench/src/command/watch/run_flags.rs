@@ -6,7 +6,6 @@
 use clap::builder::Resettable::Reset;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
-use world::compact::SortCompact;
 
 use crate::options::Options;
 
@@ -40,7 +39,7 @@ impl FromArgMatches for RunFlags {
             matches.value_source(flag.get_id().as_str()) == Some(ValueSource::CommandLine)
         });
         let mut all: Vec<_> = typed.iter().flat_map(|flag| occurrences(flag, matches)).collect();
-        all.sort_compact();
+        all.sort();
         Ok(RunFlags(all.into_iter().flat_map(|(_, words)| words).collect()))
     }
 

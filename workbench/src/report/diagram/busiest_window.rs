@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use world::compact::{CollectCompact, IndexSet, SortCompact};
+use world::compact::{CollectCompact, IndexSet};
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
 use world::record::journal::Fate;
@@ -49,7 +49,7 @@ pub(crate) fn window_of(
     violation: Option<&FirstViolation>,
 ) -> (Window, Option<Subject>) {
     let mut messages: Vec<DiagramMessage> = DiagramMessage::all(message_window).collect();
-    messages.sort_compact_by_key(|message| (message.sent, message.id));
+    messages.sort_by_key(|message| (message.sent, message.id));
     if let Some(violation) = violation {
         let subject = subject(&messages, &message_window.info.nodes, &violation.focus);
         if subject.value.is_some() && !subject.messages.is_empty() {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use world::compact::{CollectCompact, SortCompact};
+use world::compact::CollectCompact;
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
 use world::record::partitions::PartitionRecord;
@@ -29,7 +29,7 @@ impl<'a> Lanes<'a> {
             partitions.iter().copied().filter(|partition| has_two_sides(partition)).collect();
         match partitions.iter().find_map(|partition| ring(partition, names, nodes)) {
             Some(ring) if sided.is_empty() => order = ring,
-            _ => order.sort_compact_by_key(|&node| (place(&names[node], &names[0], &sided), node)),
+            _ => order.sort_by_key(|&node| (place(&names[node], &names[0], &sided), node)),
         }
         Lanes { names, nodes: order, services: services.iter().copied().collect() }
     }

@@ -2,7 +2,6 @@
 
 use std::borrow::Cow;
 
-use world::compact::SortCompact;
 use world::endpoint::Endpoint;
 use world::record::outages::{Outage, OutageKind};
 
@@ -63,7 +62,7 @@ pub fn signs(layout: &Layout) -> Vec<Sign> {
     );
     signs.extend(layout.moments.wide().next().map(|_| Sign::Wide));
     signs.extend(layout.outages().map(|(outage, ..)| Sign::of_outage(outage)));
-    signs.sort_compact();
+    signs.sort();
     signs.dedup();
     signs
 }

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use world::compact::{IndexMap, SortCompact};
+use world::compact::IndexMap;
 use world::endpoint::Endpoint;
 use world::record::journal::Fate;
 use world::time::Time;
@@ -169,7 +169,7 @@ impl Moment {
     /// senders differ. These arrows cross other nodes' lifelines, so they could otherwise overlap.
     fn take_slots(&mut self, selection: &Selection, mut slots: Slots) {
         let mut order: Vec<usize> = self.starts.keys().copied().collect();
-        order.sort_compact_by_key(|&index| selection.messages[index].sender());
+        order.sort_by_key(|&index| selection.messages[index].sender());
         // For each step, the last slot that was taken, and its sender.
         let mut side_by_side = IndexMap::<usize, (usize, Endpoint)>::default();
         for index in order {

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Deref;
 
-use world::compact::{CollectCompact, SortCompact};
+use world::compact::CollectCompact;
 use world::endpoint::Endpoint;
 use world::json::fields::{Fields, string};
 use world::json::value::JsonValue;
@@ -83,7 +83,7 @@ impl<'a> Selection<'a> {
             |message: &DiagramMessage| is_shown(message.sender()) && is_shown(message.receiver());
         let mut messages: Vec<_> = DiagramMessage::all(message_window).filter(shown).collect();
         let order = HandlingOrder::of(message_window);
-        messages.sort_compact_by_key(|message| {
+        messages.sort_by_key(|message| {
             let predecessor = order.predecessor(message.id);
             let position = predecessor.unwrap_or(message.id);
             (message.sent, position, predecessor.is_some(), message.id, message.duplicate)

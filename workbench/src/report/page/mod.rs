@@ -13,7 +13,6 @@ use std::borrow::Cow;
 use std::io;
 
 use askama::Template;
-use world::compact::SortCompact;
 use world::record::claims::Conflict;
 use world::record::history::History;
 use world::record::holds;
@@ -240,7 +239,7 @@ pub(super) fn player(
     for NodeEvent { node, at, action } in node_events(info, conflict) {
         captions.push(Caption { at, text: format!("{} {action}{key}.", &info.nodes[node]) });
     }
-    captions.sort_compact_by_key(|caption| caption.at);
+    captions.sort_by_key(|caption| caption.at);
     // Start at the first violation, because that is what the user most wants to see.
     let at = FirstViolation::explained(info, explanation).map(|violation| violation.start);
     Replay { trace, label, at, clock: None, captions: &captions }.html()

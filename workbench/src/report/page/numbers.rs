@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use world::checker::{Exception, NetResults, quantile};
-use world::compact::SortCompact;
 use world::json::value::JsonValue;
 use world::record::invalid_output::InvalidOutputOf;
 use world::record::journal::TrafficByKind;
@@ -89,7 +88,7 @@ fn by_name(operations: &[ShownOperation]) -> Table {
     let rows = groups.into_iter().map(|(f, group)| {
         let latencies = group.iter().filter_map(|operation| operation.latency());
         let mut millis: Vec<_> = latencies.map(|latency| latency.as_secs_f64() * 1000.0).collect();
-        millis.sort_compact_by(f64::total_cmp);
+        millis.sort_by(f64::total_cmp);
         let outcome = |name| group.iter().filter(|o| o.outcome == Some(name)).count().to_string();
         let latency =
             |point| quantile(&millis, point).map_or("–".to_owned(), |ms| format!("{ms:.2}"));

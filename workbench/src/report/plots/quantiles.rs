@@ -3,7 +3,6 @@
 use std::io;
 
 use world::checker::quantile;
-use world::compact::SortCompact;
 
 use super::Plot;
 use super::frame::{Across, Frame, Item};
@@ -33,7 +32,7 @@ pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
         let place = last.min((operation.invoked.seconds() / stretch) as usize);
         stretches[place].push(latency.as_secs_f64() * 1000.0);
     }
-    stretches.iter_mut().for_each(|latencies| latencies.sort_compact_by(f64::total_cmp));
+    stretches.iter_mut().for_each(|latencies| latencies.sort_by(f64::total_cmp));
 
     let longest = stretches.iter().filter_map(|latencies| latencies.last()).copied();
     let longest = longest.fold(0.0, f64::max);

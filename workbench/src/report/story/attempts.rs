@@ -1,6 +1,6 @@
 //! Describes the attempts of an operation whose client has followed redirects or retried.
 
-use world::compact::{IndexSet, SortCompact};
+use world::compact::IndexSet;
 
 use super::line::{Line, Rank, is_later};
 use super::messages::{body, quoter};
@@ -21,7 +21,7 @@ pub fn lines(window: &MessageWindow, operation: &str, request: &ClientRequest) -
     let mut messages: Vec<&Message> = window.messages.iter().collect();
     messages
         .retain(|it| [it.src, it.dest].contains(&first.src) && it.id >= first.id && it.sent <= end);
-    messages.sort_compact_by_key(|message| message.id);
+    messages.sort_by_key(|message| message.id);
     let (quoter, mut seen) = (quoter(messages.iter().copied()), IndexSet::default());
     let is_repetition = |request: &Message| body(request, &quoter) == body(first, &quoter);
     if !is_later(last.sent, first.sent) && requests.iter().all(|request| is_repetition(request)) {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io;
 
 use world::checker::{Finding, Verdict};
-use world::compact::{CollectCompact, SortCompact};
+use world::compact::CollectCompact;
 use world::names::NodeNames;
 use world::network::partition::describe_links;
 use world::record::activity::{Activity, ActivityKind, observes_disks};
@@ -146,7 +146,7 @@ impl CheckFindings {
 fn server_messages(message_window: &MessageWindow) -> Vec<&Message> {
     let mut messages: Vec<&Message> = message_window.messages.iter().collect();
     messages.retain(|message| message.is_between_servers());
-    messages.sort_compact_by_key(|message| (message.sent, message.id));
+    messages.sort_by_key(|message| (message.sent, message.id));
     messages
 }
 
@@ -297,7 +297,7 @@ impl<'a> Source<'a> {
         }
         lines.extend(later);
         // The sort is stable, so lines of equal rank keep the order above.
-        lines.sort_compact_by_key(|line| (line.time, line.rank));
+        lines.sort_by_key(|line| (line.time, line.rank));
         let omitted_finals = self.omitted_finals.as_ref().map(OmittedFinals::remark);
         let omitted_messages = self.omitted_load.clone().or(omitted_messages);
         let remarks =

@@ -16,7 +16,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use world::compact::{CollectCompact, IndexMap, SortCompact};
+use world::compact::{CollectCompact, IndexMap};
 use world::endpoint::Endpoint;
 use world::record::journal::Fate;
 use world::record::queues::describe_wait;
@@ -133,7 +133,7 @@ fn fold<'a>(exchanges: Vec<Exchange<'a>>, rules: &FoldRules) -> Vec<Exchange<'a>
     let latency = |message: &Message| Some(message.delivered()?.since(message.sent));
     let mut latencies: Vec<Duration> =
         exchanges.iter().flat_map(Exchange::messages).filter_map(latency).collect();
-    latencies.sort_compact();
+    latencies.sort();
     let usual =
         latencies.get(latencies.len() / 2).map_or(SLOW, |median| SLOW.max(*median * DELAYED));
     let describe = |message: &Message| {
@@ -154,7 +154,7 @@ fn fold<'a>(exchanges: Vec<Exchange<'a>>, rules: &FoldRules) -> Vec<Exchange<'a>
 fn overtaken(exchanges: &[Exchange]) -> BTreeSet<u64> {
     let mut arrivals: Vec<&Message> = exchanges.iter().map(|exchange| exchange.request).collect();
     arrivals.retain(|request| request.delivered().is_some());
-    arrivals.sort_compact_by_key(|request| request.delivered());
+    arrivals.sort_by_key(|request| request.delivered());
     let mut newest: IndexMap<(Endpoint, Endpoint), &Message> = IndexMap::default();
     let mut overtaken = BTreeSet::new();
     for request in arrivals {

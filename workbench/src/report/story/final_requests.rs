@@ -4,7 +4,6 @@
 
 use std::ops::Range;
 
-use world::compact::SortCompact;
 use world::endpoint::Endpoint;
 use world::record::history::{Event, History};
 use world::text::counted;
@@ -30,7 +29,7 @@ impl OmittedFinals {
     pub fn of(window: &MessageWindow, history: &History) -> Option<OmittedFinals> {
         let cited = &history.judgement()?.rejection()?.operations;
         let mut messages: Vec<&Message> = window.messages.iter().collect();
-        messages.sort_compact_by_key(|message| message.id);
+        messages.sort_by_key(|message| message.id);
         let (mut omitted, mut in_flight, mut first_message) = (vec![], vec![], None);
         // The operations' first requests are in the order of the operations.
         let mut rest = messages.iter();

@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use world::compact::SortCompact;
 use world::text::{counted, cut};
 use world::time::Time;
 
@@ -67,7 +66,7 @@ pub struct FoldRules {
 
 impl FoldRules {
     pub fn new(folding: Folding, mut boundaries: Vec<Time>) -> FoldRules {
-        boundaries.sort_compact();
+        boundaries.sort();
         FoldRules { folding, boundaries }
     }
 

@@ -1,6 +1,5 @@
 //! Finds the *outages* (kills and pauses) that hit a node while it was executing an operation involved in a violation.
 
-use world::compact::SortCompact;
 use world::record::history::{History, Kind};
 use world::record::outages::Outage;
 use world::time::Time;
@@ -24,7 +23,7 @@ impl<'a> Interruptions<'a> {
     pub fn of(violation: Option<&FirstViolation>, info: &'a RunInfo, history: &History) -> Self {
         let mut operations =
             violation.map_or(vec![], |violation| violation.operations(info, history));
-        operations.sort_compact_by_key(|(.., end)| end.is_some_and(|end| end.kind != Kind::Info));
+        operations.sort_by_key(|(.., end)| end.is_some_and(|end| end.kind != Kind::Info));
         let (mut outages, mut ends) = (vec![], vec![]);
         for (operation, invoked, completed) in operations {
             let end = completed.map_or(Time::MAX, |event| event.time);

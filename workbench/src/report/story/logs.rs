@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use common::excerpt;
 use runner::cluster::failure::panicked;
-use world::compact::{IndexMap, SortCompact};
+use world::compact::IndexMap;
 use world::names::NodeNames;
 use world::record::activity::{Activity, ActivityKind, append_continuation, is_continuation};
 use world::time::Time;
@@ -88,12 +88,12 @@ impl LogEntry<'_> {
 pub(crate) fn choose(entries: Vec<LogEntry>, max: usize, violation: [Time; 2]) -> Vec<LogEntry> {
     let [start, end] = violation;
     let mut ranked: Vec<_> = entries.into_iter().enumerate().collect();
-    ranked.sort_compact_by_key(|(index, entry)| {
+    ranked.sort_by_key(|(index, entry)| {
         let distance = start.since(entry.time()).max(entry.time().since(end));
         (is_message(&entry.text), distance, Reverse(*index))
     });
     ranked.truncate(max);
-    ranked.sort_compact_by_key(|(index, _)| *index);
+    ranked.sort_by_key(|(index, _)| *index);
 
     let quoter = Quoter::new(ranked.iter().map(|(_, entry)| &entry.text));
     let chosen = ranked.into_iter().map(|(_, entry)| entry);

@@ -3,7 +3,7 @@
 //! Most operations are one request. But a consumer of a log sends `commit_offsets` as part of its `poll`, and may choose
 //! its keys or crash without sending anything. A story shows what the nodes saw, so it lists requests.
 
-use world::compact::{IndexMap, SortCompact};
+use world::compact::IndexMap;
 use world::endpoint::Endpoint;
 use world::record::history::{Event, Failure, History};
 use world::time::Time;
@@ -67,7 +67,7 @@ impl<'a> ClientRequest<'a> {
 pub fn of<'a>(history: &'a History, window: &'a MessageWindow) -> Vec<ClientRequest<'a>> {
     let mut messages: Vec<&Message> = window.messages.iter().collect();
     messages.retain(|message| !message.is_between_servers());
-    messages.sort_compact_by_key(|message| message.id);
+    messages.sort_by_key(|message| message.id);
 
     let mut requests = first_requests(history, window, &messages);
     let firsts = requests.iter().enumerate();
@@ -113,7 +113,7 @@ pub fn of<'a>(history: &'a History, window: &'a MessageWindow) -> Vec<ClientRequ
             request.ending = Ending::Reply(reply);
         }
     }
-    requests.sort_compact_by_key(|request| (request.sent(), request.message().map(|it| it.id)));
+    requests.sort_by_key(|request| (request.sent(), request.message().map(|it| it.id)));
     requests
 }
 

@@ -8,7 +8,6 @@
 use std::cmp::Reverse;
 
 use world::checker::Verdict;
-use world::compact::SortCompact;
 use world::network::delays::Delay;
 use world::network::faults::MessageFaults;
 use world::record::classification::{Purpose, operations_for};
@@ -185,7 +184,7 @@ impl<'a> Candidates<'a> {
     fn combined(&self, edits: &[Edit]) -> Vec<Case> {
         let mut edits = edits.to_vec();
         // Start with the highest index, because applying an edit can make higher indexes point to the wrong candidate.
-        edits.sort_compact_by_key(|edit| Reverse(edit.index));
+        edits.sort_by_key(|edit| Reverse(edit.index));
         let mut cases: Vec<Case> = vec![];
         for Edit { pass, index } in edits {
             let case = cases.last().unwrap_or(&self.search.best);
@@ -222,6 +221,6 @@ fn interleave<T>(lists: Vec<(usize, Vec<T>)>) -> Vec<T> {
         list.into_iter().enumerate().map(move |(index, item)| (index / share, item))
     });
     let mut turns: Vec<(usize, T)> = turns.collect();
-    turns.sort_compact_by_key(|(turn, _)| *turn);
+    turns.sort_by_key(|(turn, _)| *turn);
     turns.into_iter().map(|(_, item)| item).collect()
 }

@@ -7,7 +7,6 @@
 
 use std::time::Duration;
 
-use world::compact::SortCompact;
 use world::network::faults::{MessageFaults, MessagePlace};
 use world::plan::generator::Assignment;
 use world::plan::scenario::{Action, DEFAULT_SEED, Step};
@@ -74,10 +73,10 @@ fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool)
             && matches!(operations[*position].action, Action::Operation { f, .. } if is_wanted(f))
     };
     let mut positions: Vec<usize> = (0..operations.len()).filter(is_other).collect();
-    positions.sort_compact_by_key(|&other| operations[other].at.nanos().abs_diff(clue.at.nanos()));
+    positions.sort_by_key(|&other| operations[other].at.nanos().abs_diff(clue.at.nanos()));
     positions.truncate(count);
     positions.extend(&clue.operations);
-    positions.sort_compact();
+    positions.sort();
     positions.into_iter().filter_map(|position| operations.get(position).cloned()).collect()
 }
 
@@ -113,7 +112,7 @@ impl Case {
         let mut case = case.with_faults(std::iter::empty()).with_default_ends();
         let involved = case.involved_nodes();
         if let Some(order) = &mut case.scenario.final_order {
-            order.sort_compact_by_key(|node| !involved.contains(node));
+            order.sort_by_key(|node| !involved.contains(node));
         }
         Case { seed: DEFAULT_SEED, ..case }
     }

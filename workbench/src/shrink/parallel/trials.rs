@@ -1,7 +1,5 @@
 //! Tracks which test cases have failed during shrinking and how reliably, and ranks them to find the *best* case.
 
-use world::compact::SortCompact;
-
 use super::rank::{Clutter, Size};
 use crate::shrink::case::Case;
 
@@ -85,7 +83,7 @@ impl<R> Trials<R> {
             }),
             (None, None) => self.passing.push(case.clone()),
         }
-        self.failing.sort_compact_by(|one, other| one.rank().cmp(&other.rank()));
+        self.failing.sort_by(|one, other| one.rank().cmp(&other.rank()));
     }
 
     /// Replaces the failed run that is kept for `case`.
@@ -130,7 +128,7 @@ impl<R> Trials<R> {
 
     /// Makes `case` the best case, whatever its rank. This holds until another run is recorded.
     pub fn choose(&mut self, case: &Case, repeats: Reliability) {
-        self.failing.sort_compact_by_key(|trial| trial.case != *case);
+        self.failing.sort_by_key(|trial| trial.case != *case);
         self.failing[0].repeats = repeats;
     }
 
@@ -140,7 +138,7 @@ impl<R> Trials<R> {
     pub fn fallbacks(&self, count: usize) -> Vec<Case> {
         let mut larger: Vec<_> =
             self.failing.iter().filter(|trial| trial.size > self.best().size).collect();
-        larger.sort_compact_by_key(|trial| trial.size);
+        larger.sort_by_key(|trial| trial.size);
         let limit = |trial: &Trial<R>| trial.size.operations.next_power_of_two();
         let groups = larger.chunk_by(|one, other| limit(one) == limit(other));
         let mut cases: Vec<_> =

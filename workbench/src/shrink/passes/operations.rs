@@ -1,6 +1,5 @@
 //! The shrinking passes that remove and simplify the operations of a failing run.
 
-use world::compact::SortCompact;
 use world::plan::scenario::Step;
 
 use crate::shrink::case::Span;
@@ -27,7 +26,7 @@ impl<J: Judge> Search<J> {
         }
         let operations = self.best.operations().into_iter().map(|operation| vec![operation]);
         let mut spans: Vec<Span> = self.best.spans().into_iter().chain(operations).collect();
-        spans.sort_compact_by_key(|span| span[0].at);
+        spans.sort_by_key(|span| span[0].at);
         thin_out(spans, |left| self.keep_if_fails_as_slow(self.best.with(&[], left))).map(drop)
     }
 

@@ -1,6 +1,5 @@
 //! Shrinks times: moves steps earlier, and rounds their times.
 
-use world::compact::SortCompact;
 use world::plan::scenario::Scenario;
 use world::time::Time;
 
@@ -19,7 +18,7 @@ impl Case {
     pub fn with_spacing(&self, millis: i64) -> Case {
         let steps = self.scenario.timeline().into_iter();
         let mut moments: Vec<Time> = steps.flat_map(|step| [step.at(), step.until()]).collect();
-        moments.sort_compact();
+        moments.sort();
         moments.dedup();
         self.retimed(|at| {
             Time::from_millis(moments.partition_point(|moment| *moment < at) as i64 * millis)

@@ -3,7 +3,6 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::record::history::{Failure, History};
 
@@ -43,6 +42,6 @@ pub fn check(history: &History, nodes: &NodeNames) -> Vec<Exception> {
         }
     }
     let mut exceptions: Vec<Exception> = groups.into_values().collect();
-    exceptions.sort_compact_by_key(|exception| Reverse(exception.count));
+    exceptions.sort_by_key(|exception| Reverse(exception.count));
     exceptions
 }

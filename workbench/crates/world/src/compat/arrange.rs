@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use crate::compact::{CollectCompact, SortCompact};
+use crate::compact::CollectCompact;
 
 pub trait Arrange<T> {
     fn arrange_by(&mut self, compare: impl Fn(&T, &T) -> Ordering);
@@ -21,7 +21,7 @@ pub trait Arrange<T> {
 
 impl<T> Arrange<T> for [T] {
     fn arrange_by(&mut self, compare: impl Fn(&T, &T) -> Ordering) {
-        self.sort_compact_by(compare);
+        self.sort_by(compare);
     }
 }
 

@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
 use super::fields::string;
-use crate::compact::{IndexMap, SortCompact};
+use crate::compact::IndexMap;
 use crate::text::cut;
 
 const MAX_CHARS: usize = 32;
@@ -95,7 +95,7 @@ impl KeyTable {
     /// The table as an abridged JSON object.
     pub fn to_json(&self) -> String {
         let mut fields: Vec<&str> = self.recent.iter().map(|(_, field)| field.as_str()).collect();
-        fields.sort_compact();
+        fields.sort();
         object(fields.into_iter(), self.values.len() - self.recent.len())
     }
 }

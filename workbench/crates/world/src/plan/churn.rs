@@ -26,7 +26,6 @@ use super::Draw;
 use super::generator::Assignment;
 use super::node_faults::NodeFault;
 use super::scenario::{Action, Scenario, Step};
-use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::network::partition::Partition;
 use crate::random;
@@ -67,13 +66,13 @@ pub fn churn(
         requests.push((at, rng.random_range(0..draw.nodes.count())));
         seconds += next_gap(rng);
     }
-    requests.sort_compact_by_key(|(at, _)| *at);
+    requests.sort_by_key(|(at, _)| *at);
     steps.extend(requests.into_iter().map(|(at, node)| {
         let Request { f, value } = session.next(at, rng);
         Step { at, action: Action::Operation { assignment: Assignment::Node(node), f, value } }
     }));
     // The sort is stable, so a partition stays ahead of an operation that has the same time.
-    steps.sort_compact_by_key(|step| step.at);
+    steps.sort_by_key(|step| step.at);
     Scenario { steps, time_limit: Some(end), ..Scenario::default() }
 }
 

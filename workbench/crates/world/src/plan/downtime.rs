@@ -21,7 +21,6 @@ use rand::seq::SliceRandom;
 
 use super::generator::ScheduledOperation;
 use super::liveness::{PROBE_INTERVAL, probes_in_turn, schedule, spaced};
-use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::network::partition::Partition;
 use crate::random;
@@ -58,8 +57,8 @@ impl DowntimeCheck {
         let mut majority: Vec<usize> = (0..nodes).collect();
         majority.shuffle(rng);
         let (mut minority, bridge) = (majority.split_off(nodes / 2 + 1), majority[0]);
-        majority.sort_compact();
-        minority.sort_compact();
+        majority.sort();
+        minority.sort();
         DowntimeCheck { majority, minority, links, bridge, period, max_millis }
     }
 

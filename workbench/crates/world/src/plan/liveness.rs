@@ -13,7 +13,6 @@ use rand::RngExt;
 use rand::seq::SliceRandom;
 
 use super::generator::{Assignment, ScheduledOperation};
-use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::network::partition::Partition;
 use crate::random;
@@ -48,7 +47,7 @@ impl LivenessCheck {
         let mut majority: Vec<usize> = (0..nodes).collect();
         majority.shuffle(&mut random::generator(seed, "majority"));
         majority.truncate(nodes / 2 + 1);
-        majority.sort_compact();
+        majority.sort();
         LivenessCheck { majority, limit, solo: None, seed }
     }
 

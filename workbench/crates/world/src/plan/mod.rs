@@ -26,7 +26,6 @@ use self::nemesis::{Nemesis, NemesisAction};
 use self::node_faults::{NodeFault, NodeNemesis};
 use self::scenario::{Action, Scenario, Step, TimedStep};
 use crate::clock::ClockStep;
-use crate::compact::SortCompact;
 use crate::membership::Reconfiguration;
 use crate::names::NodeNames;
 use crate::network::delays::Delay;
@@ -403,7 +402,7 @@ impl Plan {
             steps.push(Step { at: planned.time, action: planned.into() });
         }
         // The sort is stable, so faults stay ahead of an operation that has the same time, as they do in a run.
-        steps.sort_compact_by_key(|step| step.at);
+        steps.sort_by_key(|step| step.at);
         let faults = self.take_faults();
         let final_order = session.final_operations().map(|_| self.final_order());
         let (time_limit, final_time) = (Some(self.end), self.final_time);

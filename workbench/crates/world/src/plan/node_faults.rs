@@ -7,7 +7,6 @@ use rand::rngs::StdRng;
 use rand::seq::index::sample;
 
 use super::nemesis::gap;
-use crate::compact::SortCompact;
 use crate::random;
 use crate::record::outages::{OutageKind, Verb};
 use crate::time::Time;
@@ -60,7 +59,7 @@ impl NodeNemesis {
         let counts = [self.rng.random_range(1..=all), 1, (all - 1) / 3, all / 2, all / 2 + 1, all];
         let count = counts[self.rng.random_range(0..counts.len())];
         let mut victims = sample(&mut self.rng, all, count).into_vec();
-        victims.sort_compact();
+        victims.sort();
         victims
     }
 }

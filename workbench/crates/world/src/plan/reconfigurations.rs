@@ -11,7 +11,6 @@ use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
 
 use super::Draw;
-use crate::compact::SortCompact;
 use crate::membership::Reconfiguration;
 use crate::random;
 use crate::time::Time;
@@ -47,7 +46,7 @@ pub fn reconfigurations(
         Time::from_millis(millis.max(0))
     };
     let mut times: Vec<Time> = sets.iter().map(|_| time()).collect();
-    times.sort_compact();
+    times.sort();
     let reconfiguration = |(at, members)| Reconfiguration {
         at,
         members,
@@ -69,7 +68,7 @@ fn sets_of_members(nodes: usize, initial: usize, rng: &mut StdRng) -> Vec<Vec<us
         members.shuffle(rng);
         members.truncate(size - added);
         members.extend(next_spare..next_spare + added);
-        members.sort_compact();
+        members.sort();
         next_spare += added;
         if Some(&members) != sets.last() {
             sets.push(members);

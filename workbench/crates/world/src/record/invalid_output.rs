@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use crate::compact::SortCompact;
 use crate::endpoint::Endpoint;
 use crate::names::NodeNames;
 use crate::time::Time;
@@ -66,7 +65,7 @@ impl InvalidOutputLog {
             let (count, kept) = self.0.entry(node).or_default();
             *count += more;
             kept.append(&mut lines);
-            kept.sort_compact_by_key(|line| line.at);
+            kept.sort_by_key(|line| line.at);
             kept.truncate(InvalidOutputLog::MAX_KEPT_LINES);
         }
     }

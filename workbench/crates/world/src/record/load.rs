@@ -16,7 +16,7 @@ use serde::Serialize;
 
 use super::journal::{Fate, queued_at};
 use super::message::{Message, MessageRef, read_with_lines};
-use crate::compact::{IndexMap, SortCompact};
+use crate::compact::IndexMap;
 use crate::endpoint::Endpoint;
 use crate::json::fields::Fields;
 use crate::names::NodeNames;
@@ -125,7 +125,7 @@ impl Load {
     /// Takes the requests between servers, each with its attempts and their replies.
     pub fn take_series(&mut self) -> Vec<AttemptSeries> {
         let series = |((link, body), mut attempts): (LinkKey, Vec<Attempt>)| {
-            attempts.sort_compact_by_key(|attempt| attempt.request.id);
+            attempts.sort_by_key(|attempt| attempt.request.id);
             for attempt in attempts.iter_mut().filter(|it| it.request.handled().is_some()) {
                 let replies =
                     attempt.msg_id.take().and_then(|id| self.replies.get_mut(&(link, id)));

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use crate::compact::{IndexMap, SortCompact};
+use crate::compact::IndexMap;
 use crate::record::history::{History, Value};
 use crate::text::{distinct_names, joined};
 use crate::time::Time;
@@ -218,7 +218,7 @@ pub fn changes(outages: &[Outage]) -> Vec<(Time, String)> {
             |at: &Time| end == Verb::Start || kill_between(outages, node, *at, *at).is_none();
         changes.extend(until.filter(is_back).map(|until| (until, end.done(), node.as_str())));
     }
-    changes.sort_compact_by_key(|(time, ..)| *time);
+    changes.sort_by_key(|(time, ..)| *time);
     let groups = changes.chunk_by(|one, other| (one.0, one.1) == (other.0, other.1));
     let sentences = groups.map(|group| {
         let (time, done, _) = group[0];

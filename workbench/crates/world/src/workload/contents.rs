@@ -6,7 +6,6 @@ use serde_json::value::RawValue;
 use serde_json::{Value as Json, json};
 
 use super::WorkloadKind;
-use crate::compact::SortCompact;
 use crate::json::abridge::{KeyTable, abridge, array};
 use crate::json::fields::Fields;
 use crate::record::history::{History, Value};
@@ -104,7 +103,7 @@ impl Contents {
 /// The integers of a JSON array, sorted and abridged.
 fn set(json: &str) -> Option<String> {
     let mut values: Vec<i64> = serde_json::from_str(json).ok()?;
-    values.sort_compact();
+    values.sort();
     let shown = if values.len() <= MAX_WHOLE_SET { values.len() } else { SAMPLE_ELEMENTS };
     Some(array(values.iter().map(|value| abridge(&value.to_string())), shown))
 }

@@ -31,7 +31,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use crate::checker::{Finding, StatsResults, Verdict};
-use crate::compact::SortCompact;
 use crate::edn::Edn;
 use crate::json::fields::Fields;
 use crate::json::value::{JsonKey, JsonValue};
@@ -165,9 +164,9 @@ impl WorkloadResults for UniqueIdsResults {
 
     fn to_edn(&self) -> Edn {
         let mut listed: Vec<_> = self.duplicated.iter().enumerate().collect();
-        listed.sort_compact_by_key(|(index, (_, count))| Reverse((*count, *index)));
+        listed.sort_by_key(|(index, (_, count))| Reverse((*count, *index)));
         listed.truncate(MAX_DUPLICATES);
-        listed.sort_compact_by_key(|(index, _)| *index);
+        listed.sort_by_key(|(index, _)| *index);
         let listed = listed.into_iter().map(|(_, (id, count))| (Edn::from(id), Edn::from(*count)));
         let range = match &self.range {
             Some((least, greatest)) => vec![Edn::from(least), Edn::from(greatest)],
@@ -320,7 +319,7 @@ fn explain(
             keep_ends(&mut issues[index], (event.time, operation.node, process));
         }
     }
-    by_node.iter_mut().for_each(|given| given.sort_compact_by_key(|event| event.index));
+    by_node.iter_mut().for_each(|given| given.sort_by_key(|event| event.index));
     let outages = outages(history);
     let issue = |before: &mut Option<Time>, (at, node, process): (Time, usize, u64)| {
         let outage = before.replace(at).and_then(|before| {

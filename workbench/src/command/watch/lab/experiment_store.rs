@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 
 use workbench_make::own_stage::{crate_name, workload_code};
 use workbench_make::workspace::StageCrate;
-use world::compact::SortCompact;
 use world::error::Error;
 
 use crate::command::subprocess::stage_program::stage_crate;
@@ -47,7 +46,7 @@ impl ExperimentStore {
             .filter_map(|file| Some(file.file_name().to_str()?.strip_suffix(".toml")?.to_owned()));
         // Skip hidden files, such as an editor's swap and lock files.
         let mut names: Vec<String> = names.filter(|name| !name.starts_with('.')).collect();
-        names.sort_compact();
+        names.sort();
         names
     }
 

@@ -47,7 +47,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use serde_json::value::RawValue;
-use world::compact::{CollectCompact, IndexSet, SortCompact};
+use world::compact::{CollectCompact, IndexSet};
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
 use world::record::journal::Fate;
@@ -130,7 +130,7 @@ type Route = (i64, i64, usize);
 pub(crate) fn in_order(message_window: &MessageWindow) -> Vec<&Message> {
     let mut messages: Vec<&Message> = message_window.messages.iter().collect();
     // With real processes, messages may be recorded slightly out of order. Messages still in flight come last.
-    messages.sort_compact_by_key(|message| message.fate.time().unwrap_or(Time::MAX));
+    messages.sort_by_key(|message| message.fate.time().unwrap_or(Time::MAX));
     messages
 }
 

@@ -8,7 +8,6 @@
 
 use std::cmp::Reverse;
 
-use world::compact::SortCompact;
 use world::text::counted;
 
 use super::reads::{Read, Reads};
@@ -44,9 +43,9 @@ pub(super) fn panel(heading: &str, reads: &Reads) -> String {
 /// The `limit` nodes whose reads missed the most, in the cluster's order.
 fn furthest_behind(reads: &Reads, limit: usize) -> Vec<usize> {
     let mut nodes: Vec<usize> = (0..reads.nodes.count()).collect();
-    nodes.sort_compact_by_key(|node| (Reverse(reads.last[*node].map(|read| read.missing)), *node));
+    nodes.sort_by_key(|node| (Reverse(reads.last[*node].map(|read| read.missing)), *node));
     nodes.truncate(limit);
-    nodes.sort_compact();
+    nodes.sort();
     nodes
 }
 

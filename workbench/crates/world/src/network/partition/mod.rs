@@ -8,7 +8,7 @@ use std::fmt;
 use fixedbitset::FixedBitSet;
 use serde::{Deserialize, Serialize};
 
-use crate::compact::{CollectCompact, SortCompact};
+use crate::compact::CollectCompact;
 use crate::names::NodeNames;
 
 /// The shape of a partition. It is serialised as its [name](PartitionShape::name).
@@ -160,7 +160,7 @@ fn sides(senders: &[FixedBitSet]) -> Option<Vec<FixedBitSet>> {
         }
     }
     let members: usize = sides.iter().map(|side| side.count_ones(..)).sum();
-    sides.sort_compact_by_key(|side| (side.count_ones(..), side.minimum()));
+    sides.sort_by_key(|side| (side.count_ones(..), side.minimum()));
     (members == senders.len()).then_some(sides)
 }
 

@@ -17,7 +17,6 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 use serde_json::{Value as Json, json};
 
-use crate::compact::SortCompact;
 use crate::network::hold::Hold;
 use crate::network::partition::Partition;
 use crate::plan::generator::Assignment;
@@ -108,7 +107,7 @@ impl DirectedRace {
             DirectedRace::LaggingConsumers => script.lagging_consumers(),
             DirectedRace::UnusualValues => script.unusual_values(),
         }
-        script.steps.sort_compact_by_key(TimedStep::at);
+        script.steps.sort_by_key(TimedStep::at);
         Scenario { time_limit: Some(end), ..Scenario::default() }.with_timeline(script.steps)
     }
 }

@@ -16,7 +16,6 @@ use clap::ValueEnum;
 use rand::RngExt;
 use rand::rngs::StdRng;
 
-use crate::compact::SortCompact;
 use crate::network::partition::Partition;
 use crate::plan::Draw;
 use crate::plan::churn::DOWNTIME;
@@ -81,7 +80,7 @@ impl GeneralRace {
         }
         let mut steps = plan.steps;
         steps.retain(|step| step.at < end);
-        steps.sort_compact_by_key(|step| step.at);
+        steps.sort_by_key(|step| step.at);
         Scenario { steps, time_limit: Some(end), ..Scenario::default() }
     }
 }

@@ -8,7 +8,6 @@ use super::entries::{Entries, array, json, millis, signed, string, time, whole};
 use super::text::{Item, Mistake};
 use super::{Action, Scenario, Step, TimedStep};
 use crate::clock::{ClockError, ClockStep};
-use crate::compact::SortCompact;
 use crate::endpoint::Endpoint;
 use crate::membership::Reconfiguration;
 use crate::names::NodeNames;
@@ -262,7 +261,7 @@ impl Reader<'_> {
         let order = array("final-order", item)?.iter().map(|worker| self.worker(worker));
         let order = order.collect::<Result<Vec<usize>, _>>()?;
         let mut all = order.clone();
-        all.sort_compact();
+        all.sort();
         if all.iter().copied().eq(0..self.setting.options.workers) {
             return Ok(order);
         }

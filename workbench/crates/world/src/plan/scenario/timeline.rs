@@ -15,7 +15,6 @@ use std::time::Duration;
 
 use super::{Action, Scenario, Step};
 use crate::clock::ClockStep;
-use crate::compact::SortCompact;
 use crate::membership::Reconfiguration;
 use crate::names::NodeNames;
 use crate::network::faults::{MessageFault, MessagePlace};
@@ -179,7 +178,7 @@ impl Scenario {
         let actions = self.steps.iter().cloned().map(TimedStep::Action);
         let mut timeline: Vec<TimedStep> = self.hidden_steps().chain(actions).collect();
         if timeline.len() > self.steps.len() {
-            timeline.sort_compact_by_key(TimedStep::at);
+            timeline.sort_by_key(TimedStep::at);
         }
         timeline
     }

@@ -7,7 +7,6 @@ use std::io::{self, BufRead};
 use serde::Serialize;
 
 use crate::checker::Target;
-use crate::compact::SortCompact;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::message::read_with_lines;
@@ -90,7 +89,7 @@ impl Reason for TooManyBytes {
             "Why servers exchanged {bytes_per_operation} bytes per operation (the target is {limit})"
         );
         let mut types: Vec<(&String, &Sizes)> = by_type.iter().collect();
-        types.sort_compact_by_key(|(_, sizes)| Reverse(sizes.bytes));
+        types.sort_by_key(|(_, sizes)| Reverse(sizes.bytes));
         let at = types.first().map_or(Time::ZERO, |(_, sizes)| sizes.largest.1);
         let total = by_type.values().map(|sizes| sizes.bytes).sum::<u64>().max(1);
         let mut paragraph = Paragraph::new(heading, at);

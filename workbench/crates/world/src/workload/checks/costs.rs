@@ -7,7 +7,6 @@ use std::io::{self, BufRead};
 use serde::Serialize;
 
 use crate::checker::{NetResults, Target, rounded};
-use crate::compact::SortCompact;
 use crate::endpoint::Endpoint;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
@@ -165,7 +164,7 @@ impl TooManyMessages {
     /// For example, `80 messages for 10 values, or 8 per value: 4 gossip and 4 gossip_ok`.
     fn by_type_in_words(&self) -> String {
         let mut types: Vec<(&String, &u64)> = self.costs.by_type.iter().collect();
-        types.sort_compact_by_key(|(_, count)| Reverse(**count));
+        types.sort_by_key(|(_, count)| Reverse(**count));
         let types = types
             .into_iter()
             .take(MAX_TYPES)

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use crate::compact::{IndexMap, SortCompact};
+use crate::compact::IndexMap;
 use crate::json::fields::Fields;
 use crate::record::classification::is_success;
 use crate::record::history::{Event, Failure};
@@ -38,7 +38,7 @@ pub(super) fn describe_most_frequent(
     describe: impl Fn(&str, u64) -> String,
 ) -> String {
     let mut counts: Vec<(&String, &u64)> = counts.iter().collect();
-    counts.sort_compact_by_key(|(_, count)| Reverse(**count));
+    counts.sort_by_key(|(_, count)| Reverse(**count));
     let shown = counts.iter().take(MAX_SHOWN).map(|(name, count)| describe(name, **count));
     let more = (counts.len() > MAX_SHOWN).then(|| "…".to_owned());
     shown.chain(more).collect::<Vec<_>>().join(", ")

@@ -25,7 +25,6 @@
 use std::fmt;
 
 use crate::checker::Verdict;
-use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::record::history::{Event, History, Kind, Value};
 use crate::text::{MAX_LISTED, joined};
@@ -142,7 +141,7 @@ fn successful_final_reads(history: &History) -> Vec<(usize, &Event, &Event)> {
             reads.push((operation.node, invocation, completion));
         }
     }
-    reads.sort_compact_by_key(|(_, _, completion)| completion.index);
+    reads.sort_by_key(|(_, _, completion)| completion.index);
     reads
 }
 
@@ -168,7 +167,7 @@ pub fn acceptable(sum: i64, in_doubt: &[i64]) -> (Vec<Range>, bool) {
         };
         let moved = ranges.iter().map(moved);
         let mut both: Vec<Range> = ranges.iter().copied().chain(moved).collect();
-        both.sort_compact();
+        both.sort();
         ranges.clear();
         for range in both {
             match ranges.last_mut() {

@@ -1,7 +1,6 @@
 //! Adds notes about wrong wall clocks to an explanation.
 
 use super::{Annotated, Explanation, Reason, abridged};
-use crate::compact::SortCompact;
 use crate::record::clocks::{ClockChange, clock_changes, were_unread};
 use crate::record::history::History;
 use crate::time::Time;
@@ -26,7 +25,7 @@ fn notes(reason: &dyn Reason, changes: &[ClockChange]) -> Vec<String> {
     let mut suspects = reason.focus().operations();
     let from = suspects.iter().map(|(_, time)| *time).fold(reason.in_words(&[]).at, Time::min);
     // Keep only each node's last operation.
-    suspects.sort_compact_by(|one, other| one.0.cmp(&other.0).then(other.1.cmp(&one.1)));
+    suspects.sort_by(|one, other| one.0.cmp(&other.0).then(other.1.cmp(&one.1)));
     suspects.dedup_by(|(one, _), (other, _)| one == other);
     let lines = suspects.iter().filter_map(|(node, to)| describe(changes, node, from, *to));
     abridged(lines, MAX_NODES, "more wrong clock")

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::compact::SortCompact;
 use crate::record::outages::{Outage, OutageKind};
 use crate::text::{counted, listed, natural_order};
 use crate::time::Time;
@@ -33,7 +32,7 @@ pub(super) fn choose<'a>(
     let start = times().fold(at, Time::min);
     let relevant = by_relevance(outages, suspects, start, end);
     let mut described = relevant[..relevant.len().min(MAX_DESCRIBED)].to_vec();
-    described.sort_compact_by_key(|outage| (outage.from, natural_order(&outage.node)));
+    described.sort_by_key(|outage| (outage.from, natural_order(&outage.node)));
     // A killed replica can lose data even if no client talked to it. So the summary of omitted outages includes the
     // kills of nodes that aren't suspects.
     let matters = |outage: &&Outage| {
@@ -53,7 +52,7 @@ fn by_relevance<'a>(
     end: Time,
 ) -> Vec<&'a Outage> {
     let mut suspects: Vec<_> = suspects.iter().collect();
-    suspects.sort_compact_by(|one, other| other.cmp(one));
+    suspects.sort_by(|one, other| other.cmp(one));
     suspects.dedup_by(|(one, _), (other, _)| one == other);
     let distance = |outage: &&Outage| match outage.until {
         Some(until) if until < start => start.since(until),
@@ -77,7 +76,7 @@ fn by_relevance<'a>(
     if ranked.iter().any(|(_, outage)| is_kill(outage) && outage.from >= start) {
         ranked.retain(|(_, outage)| is_kill(outage) || outage.meets(start, Time::MAX));
     }
-    ranked.sort_compact_by_key(|(rank, _)| *rank);
+    ranked.sort_by_key(|(rank, _)| *rank);
     ranked.into_iter().map(|(_, outage)| outage).collect()
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::message::{
     Entries, LogMessage, read_assigned, read_committed, read_offset, read_polled, read_sent,
 };
-use crate::compact::{CollectCompact, IndexSet, SortCompact};
+use crate::compact::{CollectCompact, IndexSet};
 use crate::record::history::{Event, History, Kind, Process};
 
 #[derive(Debug, Default)]
@@ -107,7 +107,7 @@ impl<'a> LogHistory<'a> {
             Some(LogOperation { process, node, invocation, completion, action })
         });
         let mut operations: Vec<LogOperation> = operations.collect();
-        operations.sort_compact_by_key(|operation| operation.completion.index);
+        operations.sort_by_key(|operation| operation.completion.index);
         LogHistory { keys: keys.names.into_iter().collect(), operations }
     }
 }

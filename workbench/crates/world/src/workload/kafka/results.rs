@@ -7,7 +7,6 @@ use super::check::{KafkaResults, MORE_SHOWN};
 use super::explain::explain;
 use super::message::LogMessage;
 use crate::checker::{Finding, StatsResults, Verdict};
-use crate::compact::SortCompact;
 use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::History;
@@ -19,7 +18,7 @@ impl KafkaResults {
     /// The number of anomalies of each type, with root causes first.
     fn ranked(&self) -> impl Iterator<Item = (&'static str, usize)> {
         let mut counts: Vec<_> = self.counts.iter().map(|(name, count)| (*name, *count)).collect();
-        counts.sort_compact_by_key(|(name, _)| !is_root(name));
+        counts.sort_by_key(|(name, _)| !is_root(name));
         counts.into_iter()
     }
 
@@ -108,7 +107,7 @@ impl WorkloadResults for KafkaResults {
         }
         if !self.incomplete.is_empty() {
             let mut nodes: Vec<_> = self.incomplete.iter().collect();
-            nodes.sort_compact_by_key(|(node, _)| natural_order(node));
+            nodes.sort_by_key(|(node, _)| natural_order(node));
             let nodes = nodes.into_iter().map(|(node, keys)| {
                 format!(
                     "{node} never returned {}",

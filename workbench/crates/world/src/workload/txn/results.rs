@@ -13,7 +13,6 @@ use super::explain::dropped_write::dropped_writes;
 use super::model::Model;
 use super::objects::Objects;
 use crate::checker::{Finding, StatsResults, Verdict};
-use crate::compact::SortCompact;
 use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
@@ -179,7 +178,7 @@ fn names<'a>(models: impl IntoIterator<Item = &'a Model>) -> Edn {
         other => other.name(),
     };
     let mut names: Vec<String> = models.into_iter().map(name).collect();
-    names.sort_compact();
+    names.sort();
     Edn::Set(names.iter().map(|name| Edn::keyword(name)).collect())
 }
 
@@ -215,7 +214,7 @@ impl WorkloadResults for TransactionResults {
         }
         let mut types: Vec<&str> =
             self.judgement.reported.iter().map(|anomaly| anomaly.name()).collect();
-        types.sort_compact();
+        types.sort();
         verdict.with([
             ("anomaly-types", Edn::list(types.into_iter().map(Edn::keyword))),
             ("anomalies", self.entries.clone()),

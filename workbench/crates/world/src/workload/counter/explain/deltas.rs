@@ -9,7 +9,7 @@ use super::adds::{Add, Adds};
 use super::clue::Clue;
 use super::ledger::Account;
 use super::{adds, ledger};
-use crate::compact::{CollectCompact, IndexMap, SortCompact};
+use crate::compact::{CollectCompact, IndexMap};
 use crate::json::fields::Fields;
 use crate::names::NodeNames;
 use crate::record::journal::Fate;
@@ -167,7 +167,7 @@ fn total_received(sent: &[SentDelta], by: Time, deduplicates: bool) -> i64 {
 /// deltas aren't proof. The total received from `node` must also exceed the total that its clients had added.
 fn twice(node: &str, reader: &str, adds: &[Add], received: &[(&SentDelta, Time)]) -> Vec<Clue> {
     let mut received = received.to_vec();
-    received.sort_compact_by_key(|(sent, at)| (sent.sent, *at));
+    received.sort_by_key(|(sent, at)| (sent.sent, *at));
     let mut later = adds.iter().peekable();
     let (mut due, mut sum, mut excess) = (0, 0, 0);
     let mut before: IndexMap<i64, Time> = IndexMap::default();

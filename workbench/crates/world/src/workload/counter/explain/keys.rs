@@ -7,7 +7,7 @@ use std::{iter, mem};
 use super::adds::{Add, Adds};
 use super::clue::Clue;
 use super::ledger::{self, Account};
-use crate::compact::{CollectCompact, IndexMap, SortCompact};
+use crate::compact::{CollectCompact, IndexMap};
 use crate::json::value::JsonValue;
 use crate::text::{ID, cut};
 use crate::time::Time;
@@ -290,7 +290,7 @@ impl Keys {
             })
         });
         let mut resets: Vec<_> = resets.collect();
-        resets.sort_compact_by_key(|reset| reset.at);
+        resets.sort_by_key(|reset| reset.at);
         resets
     }
 

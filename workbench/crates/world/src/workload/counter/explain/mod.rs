@@ -16,7 +16,6 @@ use self::clue::Clue;
 use self::deltas::Deltas;
 use self::keys::{Keys, ReaderView, Reset};
 use super::check::{CounterResults, WrongSum, whole};
-use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
 use crate::time::Time;
@@ -94,7 +93,7 @@ impl Diagnosis {
     }
 
     fn into_reason(mut self, nodes: &NodeNames) -> Annotated {
-        self.read.nodes.sort_compact_by_key(|(node, _)| nodes.place(node));
+        self.read.nodes.sort_by_key(|(node, _)| nodes.place(node));
         let mut reason = Annotated::new(self.read, self.causes);
         reason.at = self.first_reset;
         reason

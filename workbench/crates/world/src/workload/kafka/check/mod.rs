@@ -44,7 +44,7 @@ use self::shown::ShownLogs;
 use super::log_history::{LogAction, LogHistory};
 use super::message::LogMessage;
 use crate::checker::Verdict;
-use crate::compact::{CollectCompact, SortCompact};
+use crate::compact::CollectCompact;
 use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::{Failure, History, Kind};
@@ -146,7 +146,7 @@ fn worst(
         return unseen(&anomalies, history);
     }
     let count = anomalies.len();
-    anomalies.sort_compact_by_key(|anomaly| Reverse(anomaly.size(&logs[anomaly.key])));
+    anomalies.sort_by_key(|anomaly| Reverse(anomaly.size(&logs[anomaly.key])));
     let has_operations =
         anomalies.iter().any(|anomaly| matches!(anomaly.fault, LogFault::Jump { .. }));
     anomalies.truncate(if has_operations { SHOWN } else { MORE_SHOWN });

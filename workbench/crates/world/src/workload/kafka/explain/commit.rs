@@ -2,7 +2,6 @@
 
 use serde::Serialize;
 
-use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::time::Time;
 use crate::workload::kafka::check::anomaly::{Commit, WrongCommit};
@@ -52,7 +51,7 @@ impl BrokenCommit {
             true => known.filter(|offset| (first..=last).contains(offset)).chain(ends).collect(),
             false => ends.collect(),
         };
-        offsets.sort_compact();
+        offsets.sort();
         offsets.dedup();
         BrokenCommit {
             anomaly,

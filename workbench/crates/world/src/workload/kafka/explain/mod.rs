@@ -19,7 +19,7 @@ use super::check::rules;
 use super::check::shown::ShownLogs;
 use super::log_history::{LogAction, LogHistory, LogOperation};
 use super::message::LogMessage;
-use crate::compact::{CollectCompact, IndexMap, SortCompact};
+use crate::compact::{CollectCompact, IndexMap};
 use crate::names::NodeNames;
 use crate::record::history::History;
 use crate::text::listed;
@@ -94,7 +94,7 @@ pub fn explain(nodes: &NodeNames, history: &History, requests: Vec<ServiceReques
     let mut anomalies = rules::find(&history, &logs);
     remove_unseen_if_lost(&mut anomalies);
     anomalies.extend(rules::incomplete(&history, &logs, &shown));
-    anomalies.sort_compact_by_key(|anomaly| !is_root(anomaly.name()));
+    anomalies.sort_by_key(|anomaly| !is_root(anomaly.name()));
     let anomalies = one_of_each_first(anomalies, LogAnomaly::name);
 
     let explainer = LogExplainer {

@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 
 use super::key_history::{KeyAction, KeyOperation};
 use crate::checker::linearizability::{Call, CallKind, Decision, MAX_ORDERS, search_register};
-use crate::compact::{CollectCompact, SortCompact};
+use crate::compact::CollectCompact;
 use crate::json::value::JsonValue;
 use crate::record::history::Kind;
 
@@ -138,7 +138,7 @@ impl<'a> NumberedKey<'a> {
             }
             next += 1;
         }
-        orders.sort_compact_by_key(|order| Reverse(order.operations.len()));
+        orders.sort_by_key(|order| Reverse(order.operations.len()));
         orders
     }
 

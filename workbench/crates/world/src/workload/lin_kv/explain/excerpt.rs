@@ -4,7 +4,6 @@
 //! prove that a read of 3 is stale, a contradiction must include every earlier write of 3. A contradiction can also
 //! stay long because the search that shrinks it has a step limit.
 
-use crate::compact::SortCompact;
 use crate::record::history::Kind;
 use crate::workload::lin_kv::check::key_history::KeyOperation;
 
@@ -59,10 +58,10 @@ pub fn choose<T>(
     }
     let mut recent: Vec<&KeyOperation> = answers.iter().map(|index| &operations[*index]).collect();
     recent.retain(|other| other.invocation.index != failing.invocation.index);
-    recent.sort_compact_by_key(|other| other.end());
+    recent.sort_by_key(|other| other.end());
     recent.drain(..recent.len() - RECENT);
     recent.extend(source.filter(|source| source.ending() == Kind::Ok));
-    recent.sort_compact_by_key(|other| other.invocation.index);
+    recent.sort_by_key(|other| other.invocation.index);
     recent.dedup_by_key(|other| other.invocation.index);
     Some(Excerpt::Recent(recent.into_iter().map(show).collect()))
 }

@@ -12,7 +12,7 @@ use self::contradiction::{UnexplainedAnswers, find};
 use self::excerpt::Excerpt;
 use super::check::key_history::{KeyAction, KeyOperation, by_key};
 use super::check::search::{NumberedKey, SearchOutcome, Stuck};
-use crate::compact::{CollectCompact, SortCompact};
+use crate::compact::CollectCompact;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::history::{Failure, History, Kind};
@@ -118,7 +118,7 @@ impl ImpossibleAnswers {
         omitted_sources.retain(|index| answers.binary_search(index).is_err());
         if omitted_sources.len() <= MAX_SOURCES {
             answers.append(&mut omitted_sources);
-            answers.sort_compact();
+            answers.sort();
         }
 
         let only_source = observed.last_written_only_by(&answers);

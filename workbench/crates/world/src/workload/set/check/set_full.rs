@@ -30,7 +30,6 @@
 use fixedbitset::FixedBitSet;
 
 use crate::checker::{Quantiles, Verdict, quantiles};
-use crate::compact::SortCompact;
 use crate::record::history::{Event, History, Kind, Value};
 use crate::record::value_set::ValueSet;
 
@@ -173,7 +172,7 @@ fn elements(history: &History, add: &str) -> Vec<Element> {
         });
     }
 
-    reads.sort_compact_by_key(|read| read.completed);
+    reads.sort_by_key(|read| read.completed);
     let mut unseen = all(adds.len());
     for read in &reads {
         take(&mut unseen, read, true, |value| {
@@ -258,7 +257,7 @@ fn judge(
 /// The stale values with the longest latencies. If latencies are equal, the newer value comes first, as in Jepsen.
 fn worst_stale(history: &History, elements: &[Element]) -> Vec<StaleElement> {
     let mut stale: Vec<&Element> = elements.iter().filter(|e| e.is_stale()).collect();
-    stale.sort_compact_by_key(|element| (element.latency, element.value));
+    stale.sort_by_key(|element| (element.latency, element.value));
     let describe = |element: &&Element| {
         Some(StaleElement {
             value: element.value,

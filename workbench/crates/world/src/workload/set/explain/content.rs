@@ -6,7 +6,7 @@ use serde::de::IgnoredAny;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
-use crate::compact::{IndexMap, SortCompact};
+use crate::compact::IndexMap;
 use crate::names::NodeNames;
 use crate::record::values_in::values_in;
 
@@ -101,7 +101,7 @@ impl MessageContent {
     }
 
     fn in_order(mut self) -> MessageContent {
-        self.numbers.sort_compact();
+        self.numbers.sort();
         self.numbers.dedup();
         let plain = &self.numbers;
         self.hidden

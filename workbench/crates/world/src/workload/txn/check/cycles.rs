@@ -9,7 +9,7 @@ use petgraph::visit::EdgeRef;
 use super::anomaly::CycleKind::*;
 use super::anomaly::{CycleKind, TransactionOrder};
 use super::graph::{Graph, Relation};
-use crate::compact::{CollectCompact, SortCompact};
+use crate::compact::CollectCompact;
 
 /// The search for a shortest cycle gives up after following this many edges. For most kinds of cycle, a separate fast
 /// test still tells us whether a cycle exists. There is no such test for [`OneOverwritten`], so we may miss that kind.
@@ -48,8 +48,8 @@ pub fn find(
     // Besides transactions, the graph has helper nodes called junctions. No path leads from a transaction back to
     // itself through junctions alone, so a component with several nodes has at least two transactions.
     components.retain(|nodes| nodes.len() > 1);
-    components.iter_mut().for_each(|nodes| nodes.sort_compact());
-    components.sort_compact();
+    components.iter_mut().for_each(|nodes| nodes.sort());
+    components.sort();
     let mut indices = vec![None; graph.node_count()];
     for nodes in components {
         for (index, node) in nodes.iter().enumerate() {
@@ -83,7 +83,7 @@ impl<'a> Component<'a> {
             let edges =
                 edges.filter_map(|edge| Some((indices[edge.target().index()]?, *edge.weight())));
             let mut edges: Vec<_> = edges.collect();
-            edges.sort_compact();
+            edges.sort();
             edges.dedup();
             edges
         };

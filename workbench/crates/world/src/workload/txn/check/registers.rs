@@ -14,7 +14,6 @@ use super::graph::Version;
 use super::reads::{Hidden, collisions, seen};
 use super::rules::Rules;
 use super::transaction::{Access, KeyId, StepId, Transaction, Transactions, ValueId};
-use crate::compact::SortCompact;
 use crate::record::history::Kind;
 
 /// Finds the versions of each register, and all anomalies except dependency cycles.
@@ -115,8 +114,8 @@ fn cycles(transactions: &Transactions, orders: Vec<(ValueId, ValueId)>) -> Vec<E
     for values in kosaraju_scc(&graph).into_iter().filter(|values| values.len() > 1) {
         cycles.push(values.into_iter().map(|value| value.index()).collect());
     }
-    cycles.iter_mut().for_each(|values| values.sort_compact());
-    cycles.sort_compact();
+    cycles.iter_mut().for_each(|values| values.sort());
+    cycles.sort();
     let key = |values: &[ValueId]| transactions.known.values[values[0]].key;
     cycles.into_iter().map(|values| Evidence::Versions { key: key(&values), values }).collect()
 }

@@ -20,7 +20,7 @@ use super::analysis::Dependencies;
 use super::graph::{Relation, Version};
 use super::precedence::Precedence;
 use super::transaction::{Access, Transactions, ValueId};
-use crate::compact::{CollectCompact, SortCompact};
+use crate::compact::CollectCompact;
 use crate::record::history::Kind;
 use crate::workload::txn::objects::Objects;
 
@@ -153,7 +153,7 @@ impl Isolation {
                 events.extend(completed.map(|completed| [completed, index]));
             }
         }
-        events.sort_compact();
+        events.sort();
         let mut latest = None;
         for [event, index] in events {
             if event == transactions.all[index].invoked {
@@ -239,9 +239,7 @@ impl ScheduleSearch<'_> {
         while take(&mut has_changed) {
             for versions in &mut keys {
                 self.precedence.work += versions.len() as u64;
-                versions.sort_compact_by_key(|version| {
-                    self.precedence.positions[self.commit(*version)]
-                });
+                versions.sort_by_key(|version| self.precedence.positions[self.commit(*version)]);
                 for (&one, &other) in versions.iter().zip(versions.iter().skip(1)) {
                     let holds = |pair| {
                         self.edges(pair).into_iter().all(|edge| self.precedence.is_in_order(edge))
@@ -311,7 +309,7 @@ impl ScheduleSearch<'_> {
             pairs.push(self.plausible(self.choices[cause].pair));
             causes.append(&mut self.choices[cause].causes);
         }
-        pairs.sort_compact();
+        pairs.sort();
         pairs.dedup();
         NoSchedule::Cyclic(pairs)
     }

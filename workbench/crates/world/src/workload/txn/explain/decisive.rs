@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::compact::{CollectCompact, SortCompact};
+use crate::compact::CollectCompact;
 use crate::text::MAX_LISTED;
 use crate::workload::txn::check::evidence::Evidence;
 use crate::workload::txn::check::transaction::{
@@ -25,7 +25,7 @@ impl Transactions {
             lists.push((self.micro_operation(*read).key, expected));
         }
         // Sorting puts lists with a common prefix next to each other, so it is enough to compare neighbours.
-        lists.sort_compact();
+        lists.sort();
         let pairs = lists.windows(2).filter(|pair| pair[0].0 == pair[1].0);
         let differences = pairs.flat_map(|pair| {
             let [one, other] = [pair[0].1, pair[1].1];

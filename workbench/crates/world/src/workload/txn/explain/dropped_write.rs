@@ -16,7 +16,6 @@ use std::io::{self, BufRead};
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
-use crate::compact::SortCompact;
 use crate::endpoint::Endpoint;
 use crate::json::fields::Fields;
 use crate::names::NodeNames;
@@ -89,7 +88,7 @@ fn missed_values(evidence: &Evidence, transactions: &Transactions) -> Vec<(StepI
         }
         _ => {}
     }
-    missed.sort_compact_by_key(|(_, value)| Reverse(transactions.known.values[*value].writer));
+    missed.sort_by_key(|(_, value)| Reverse(transactions.known.values[*value].writer));
     missed
 }
 

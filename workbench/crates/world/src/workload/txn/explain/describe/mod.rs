@@ -8,7 +8,6 @@ mod story;
 use std::collections::{BTreeMap, BTreeSet};
 
 use self::story::{AnomalyStory, StoryTransaction, prohibition};
-use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
 use crate::text::abbreviated;
@@ -47,7 +46,7 @@ impl Explainer<'_> {
         let mut involved = self.transactions.involved(evidence);
         if let Evidence::Diverged { .. } = evidence {
             // There are no dependencies between these writers, so number them by start time.
-            involved.sort_compact_by_key(|index| self.transactions.all[*index].invoked);
+            involved.sort_by_key(|index| self.transactions.all[*index].invoked);
         }
         let named = &involved[..involved.len().min(self.max_transactions)];
         self.decisive = self.transactions.decisive(evidence, named);
