@@ -83,9 +83,13 @@ fn wrong_flags_are_rejected() {
 
 /// Web pages often turn `--` into a typographic dash, and people copy commands from them.
 fn a_flag_with_the_wrong_dash_is_not_passed_to_the_node() {
-    for typed in ["–-nemesis partition", "—nemesis partition", "-nemesis partition"] {
+    for (typed, cause) in [
+        ("–-nemesis partition", "starts with U+2013"),
+        ("—nemesis partition", "starts with U+2014"),
+        ("-nemesis partition", "has no flag `-nemesis`"),
+    ] {
         let launcher = Launcher::of("good").flags("-w unique-ids --node-count 2").flags(typed);
-        let finished = launcher.run().fails(254, &["error: ", ": write `--nemesis`"]);
+        let finished = launcher.run().fails(254, &["error: ", cause]);
         assert!(!finished.store.exists(), "{typed}: nothing has run");
     }
     let launcher = Launcher::of("tells-its-arguments").flags("-w echo --node-count 1");
