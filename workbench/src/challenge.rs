@@ -5,7 +5,7 @@ use std::path::Path;
 
 use workbench_make::course::Course;
 use workbench_make::own_stage::{self, OutdatedChecker};
-use workbench_make::workspace::{self, FlagsFor};
+use workbench_make::workspace::FlagsFor;
 pub use workbench_make::workspace::{Challenge, challenges_file};
 use workbench_make::{Goal, Invocation, MakeError, Variable, Workspace};
 use world::error::Error;
@@ -148,28 +148,6 @@ pub fn watch_command(challenge: &Challenge, stage: Option<&Challenge>) -> String
         None => Invocation::of(Goal::New).with(Variable::Stage, &format!("my-{}", challenge.name)),
     };
     command.facing(&challenge.name).to_string()
-}
-
-/// Sets the challenge in the `Cargo.toml` of a user's stage. Returns false if the file doesn't mention a challenge.
-///
-/// Fails if the file cannot be read or written.
-pub fn set_challenge(root: &Path, stage: &str, challenge: &str) -> Result<bool, Error> {
-    workspace::set_challenge(root, stage, challenge).map_err(from_make)
-}
-
-/// Reads the challenges of the workspace in `root`: see [`Workspace::read`] and [`Workspace::challenges`].
-pub fn read_challenges(root: &Path) -> Result<Vec<Challenge>, Error> {
-    with_workspace(root, Workspace::challenges)
-}
-
-/// The flags of the challenge `name`, split into words: see [`Workspace::flags`].
-pub fn read_flags(root: &Path, name: &str, draws: bool) -> Result<Vec<String>, Error> {
-    with_workspace(root, |workspace| workspace.flags(name, FlagsFor::Workbench { draws }))
-}
-
-/// The flags of the challenge `name`, including `--draw`, separated by spaces.
-pub fn flags_with_draw(root: &Path, name: &str) -> Result<String, Error> {
-    Ok(read_flags(root, name, true)?.join(" "))
 }
 
 pub(crate) fn with_workspace<T>(

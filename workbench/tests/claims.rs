@@ -7,7 +7,7 @@ use common::{Handler, Mutex, Node, Result};
 use runner::cluster::tasks::Program;
 use serde_json::{Value, json};
 use tokio::time::sleep;
-use workbench::shrink::{FailureKind, shrink};
+use workbench::shrink::{Effort, FailureKind, shrink};
 use workbench::simulation::judge_run;
 use workbench::sweep::judge_seed;
 use world::checker::{Finding, Verdict};
@@ -131,7 +131,7 @@ fn a_sweep_finds_a_conflict_and_it_shrinks() {
     let mut outcomes = (1..=30).map(|seed| judge_seed(&program, &options, seed));
     let failed = outcomes.find(|outcome| !outcome.is_valid()).unwrap();
     assert_eq!(failed.failure.as_deref(), Some("conflicting-claims"));
-    let shrunk = shrink(&program, &options, failed.seed, |_, _| true).unwrap();
+    let shrunk = shrink(Effort::Full, &program, &options, failed.seed, |_| true).unwrap();
     assert_eq!(shrunk.failure, FailureKind::Found(Finding::CONFLICTING_CLAIMS));
     assert_eq!(shrunk.case.size(), "2 operations, 1 node and 1 kill");
 }
@@ -152,7 +152,8 @@ impl Handler for Usurper {
 #[test]
 fn a_conflict_in_a_run_without_operations_shrinks() {
     let flags = "-w echo --node-count 3 --time-limit 2 --rate 0 --nemesis partition";
-    let shrunk = shrink(&Program::of::<Usurper>(), &flags.parse().unwrap(), 1, |_, _| true);
+    let shrunk =
+        shrink(Effort::Full, &Program::of::<Usurper>(), &flags.parse().unwrap(), 1, |_| true);
     assert_eq!(shrunk.unwrap().case.size(), "2 nodes");
 }
 

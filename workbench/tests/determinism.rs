@@ -135,7 +135,8 @@ fn shown(run: &JudgedRun) -> String {
     let is_topology = |line: &&str| line.contains("\"topology\"");
     let journal: Vec<&str> = run.journal.lines().filter(|line| !is_topology(line)).collect();
     let message_window = run.window(Window { from: Time::from_millis(1), to: run.info.end });
-    let (window, _) = busiest_window(&message_window, &world::workload::Explanation::default());
+    let (window, _) =
+        busiest_window(&message_window, &world::workload::Explanation::default(), None);
     let picture = diagram(&run.window(window), &[]);
     format!("{}\n{}\n{picture}\n{}", journal.join("\n"), run.printed(), trace(&message_window))
 }

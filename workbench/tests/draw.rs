@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use runner::cluster::tasks::Program;
 use workbench::Stage;
-use workbench::challenge::{challenges_file, flags_with_draw};
+use workbench::challenge::challenges_file;
 use workbench::options::{Drawing, Options};
 use workbench::simulation::judge_run;
+use workbench_make::Workspace;
+use workbench_make::workspace::FlagsFor;
 use world::record::journal::Fate;
 use world::time::Time;
 
@@ -140,7 +142,14 @@ fn the_flags_that_a_stage_adds_come_after_draw() {
         ("adds", "-w echo --strict --draw --rate 1 --latency 2"),
         ("own", "--draw -w echo --rate 3"),
     ] {
-        assert_eq!(flags_with_draw(root, name).unwrap(), flags);
+        assert_eq!(
+            Workspace::read(root)
+                .unwrap()
+                .flags(name, FlagsFor::Workbench { draws: true })
+                .unwrap()
+                .join(" "),
+            flags
+        );
     }
 }
 

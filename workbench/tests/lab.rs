@@ -3,10 +3,11 @@
 use broadcast_3b::Server;
 use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
-use workbench::challenge::{Challenge, read_challenges};
+use workbench::challenge::Challenge;
 use workbench::lab::{Experiment, LabRun, Question};
 use workbench::report::replay::trace;
 use workbench::{Simulated, Stage};
+use workbench_make::Workspace;
 use world::plan::scenario::ScenarioFile;
 
 /// Three nodes, a broadcast at n0, and these steps, as the page sends them.
@@ -117,7 +118,13 @@ fn every_challenge_opens_in_the_lab() {
     let is_built_in = |challenge: &Challenge| {
         !["lock", "causal-broadcast", "failure-detector", "shards"].contains(&challenge.workload())
     };
-    for challenge in read_challenges(root.as_ref()).unwrap().into_iter().filter(is_built_in) {
+    for challenge in Workspace::read(root.as_ref())
+        .unwrap()
+        .challenges()
+        .unwrap()
+        .into_iter()
+        .filter(is_built_in)
+    {
         let scenario = Experiment::blank(&challenge.flags.parse().unwrap()).scenario();
         assert!(scenario.is_ok(), "{}: {scenario:?}", challenge.name);
     }

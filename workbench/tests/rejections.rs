@@ -8,7 +8,7 @@ use runner::cluster::tasks::Program;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use workbench::options::Options;
-use workbench::shrink::shrink;
+use workbench::shrink::{Effort, shrink};
 use workbench::simulation::{JudgedRun, judge_run};
 use workbench::sweep::judge_seed;
 
@@ -159,13 +159,13 @@ fn a_failing_run_and_its_smallest_run_show_what_was_rejected() {
         assert_eq!(summary.matches(&format!(" {} a message ", verbs[0])).count(), 1, "{summary}");
         assert!(summary.contains(reason) && summary.contains("more like it"), "{summary}");
 
-        let shrunk = shrink(&program, &options(), 1, |_, _| true).unwrap();
+        let shrunk = shrink(Effort::Full, &program, &options(), 1, |_| true).unwrap();
         let small = shrunk.options(&options(), 1).unwrap();
         let run = judge_run(program, &small, shrunk.case.seed).unwrap();
-        let story = on_one_line(&shrunk.in_words(0.0, Some(&run)));
+        let story = on_one_line(&shrunk.describe(&shrunk.effort(0.0), Some(&run.finished())));
         let (_, event) = story.split_once(verbs[1]).expect(&story);
         assert!(event.contains(reason), "{story}");
-        let why = shrunk.summed_up(&run).unwrap().why.unwrap();
+        let why = shrunk.summarize(&run.finished()).why.unwrap();
         assert!(why.lines.last().unwrap().contains(reason), "{why:?}");
     }
 }

@@ -8,14 +8,20 @@ use runner::cluster::tasks::Program;
 use serde_json::{Value, json};
 use workbench::Stage;
 use workbench::options::{Concurrency, Options};
-use workbench::shrink::{Case, FailureKind, MAX_RUNS, Shrunk, shrink, story};
+use workbench::shrink::{Case, Effort, FailureKind, MAX_RUNS, Shrunk, shrink, story};
 use workbench::simulation::judge_run;
 use world::checker::{Finding, Verdict};
 use world::error::Error;
 use world::plan::scenario::{Action, ScenarioFile, Step};
 
 fn shrunk(flags: &str, seed: u64) -> Result<Shrunk, Error> {
-    shrink(&Program::of::<broadcast_3b::Server>(), &flags.parse().unwrap(), seed, |_, _| true)
+    shrink(
+        Effort::Full,
+        &Program::of::<broadcast_3b::Server>(),
+        &flags.parse().unwrap(),
+        seed,
+        |_| true,
+    )
 }
 
 /// The seeds among the first 30 for which stage 3b is invalid with `flags`.
@@ -62,7 +68,8 @@ fn operations_that_matter_are_made_smaller() {
     let flags = "-w pn-counter --node-count 3 --time-limit 10 --rate 10 --nemesis partition \
                  --nemesis-interval 2";
     let options = flags.parse().unwrap();
-    let shrunk = (1..=100).filter_map(|seed| shrink(&program, &options, seed, |_, _| true).ok());
+    let shrunk =
+        (1..=100).filter_map(|seed| shrink(Effort::Full, &program, &options, seed, |_| true).ok());
     let shrunk: Vec<Shrunk> = shrunk.take(5).collect();
     assert_eq!(shrunk.len(), 5);
     for Shrunk { case, .. } in shrunk {
@@ -85,7 +92,9 @@ fn a_missed_target_is_shown_with_the_numbers_of_the_whole_run() {
         [&options, &small].map(|options| judge_run(program.clone(), options, 1).unwrap());
     assert_eq!(whole.results.targets, shown.results.targets);
     assert!(shown.results.net.operations > 150);
-    insta::assert_snapshot!(shrunk.in_words(1.0, Some(&shown)) + &shown.printed());
+    insta::assert_snapshot!(
+        shrunk.describe(&shrunk.effort(1.0), Some(&shown.finished())) + &shown.printed()
+    );
 }
 
 /// The story is short enough to check by hand.
@@ -108,7 +117,9 @@ fn a_busy_final_phase_does_not_hide_earlier_messages_in_a_story() {
                  --latency-dist uniform";
     let options = flags.parse().unwrap();
     let (seed, shrunk) = (1..=100)
-        .find_map(|seed| Some((seed, shrink(&program, &options, seed, |_, _| true).ok()?)))
+        .find_map(|seed| {
+            Some((seed, shrink(Effort::Full, &program, &options, seed, |_| true).ok()?))
+        })
         .unwrap();
     // Many clients, each of which polls in the final phase.
     let options =
@@ -128,7 +139,7 @@ fn a_story_says_what_an_error_means() {
     let flags = "-w txn-rw-register --node-count 1 --concurrency 4n --rate 200 --time-limit 5 \
                  --consistency-models read-committed";
     let options = flags.parse().unwrap();
-    let shrunk = shrink(&program, &options, 1, |_, _| true).unwrap();
+    let shrunk = shrink(Effort::Full, &program, &options, 1, |_| true).unwrap();
     let options = shrunk.options(&options, 1).unwrap();
     let run = judge_run(program, &options, shrunk.case.seed).unwrap();
     let story = story(&run.whole_window(), &run.recording.history);
@@ -179,7 +190,8 @@ impl Handler for PanicsWithPeers {
 #[test]
 fn a_panic_does_not_shrink_to_a_failure_without_a_panic() {
     let options = "-w echo --node-count 3 --time-limit 1 --no-services".parse().unwrap();
-    let shrunk = shrink(&Program::of::<PanicsWithPeers>(), &options, 1, |_, _| true).unwrap();
+    let shrunk =
+        shrink(Effort::Full, &Program::of::<PanicsWithPeers>(), &options, 1, |_| true).unwrap();
     assert_eq!(shrunk.case.size(), "2 nodes");
 }
 
@@ -222,7 +234,7 @@ fn a_node_is_kept_if_removing_it_may_cause_another_problem() {
         (Program::of::<NeedsThreeNodes<SECOND_PANIC>>(), 3),
         (Program::of::<NeedsThreeNodes<HIDDEN_BY_OTHER_OUTPUT>>(), 4),
     ] {
-        let shrunk = shrink(&program, &options, 1, |_, _| true).unwrap();
+        let shrunk = shrink(Effort::Full, &program, &options, 1, |_| true).unwrap();
         assert_eq!(shrunk.case.size(), format!("2 operations and {nodes} nodes"));
     }
 }
@@ -231,7 +243,7 @@ fn a_node_is_kept_if_removing_it_may_cause_another_problem() {
 fn all_nodes_are_kept_if_a_node_exits_without_an_exception() {
     let exits = Program::new(|_inbox, _outbox, _seed| async {});
     let options = "-w echo --node-count 3 --time-limit 1".parse().unwrap();
-    let shrunk = shrink(&exits, &options, 1, |_, _| true).unwrap();
+    let shrunk = shrink(Effort::Full, &exits, &options, 1, |_| true).unwrap();
     assert_eq!(shrunk.case.size(), "3 nodes");
 }
 
@@ -248,7 +260,8 @@ fn a_search_that_is_stopped_gives_the_smallest_run_so_far() {
     let options: Options = flags.parse().unwrap();
     let program = Program::of::<broadcast_3b::Server>();
     for limit in [1, 2, 5, 20] {
-        let stopped = shrink(&program, &options, seed, |_, runs| runs < limit).unwrap();
+        let stopped =
+            shrink(Effort::Full, &program, &options, seed, |so_far| so_far.runs < limit).unwrap();
         assert_eq!((stopped.runs, stopped.is_cut_short), (limit, true));
         let small = stopped.options(&options, seed).unwrap();
         let judged = judge_run(program.clone(), &small, stopped.case.seed).unwrap();

@@ -10,7 +10,7 @@ use runner::cluster::tasks::Program;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 use workbench::options::Options;
-use workbench::shrink::shrink;
+use workbench::shrink::{Effort, shrink};
 use workbench::simulation::caveat::caveats;
 use workbench::simulation::{JudgedRun, judge_run};
 use workbench::sweep::judge_seed;
@@ -244,12 +244,12 @@ fn a_failure_under_clock_faults_shrinks_to_one_jump_and_is_explained_by_it() {
     let (program, options) = (Program::of::<Timestamp>(), SLOW_IDS.parse().unwrap());
     let is_invalid = |seed: &u64| !judge_seed(&program, &options, *seed).is_valid();
     let seed = (1..20).find(is_invalid).expect("a failing seed");
-    let shrunk = shrink(&program, &options, seed, |_, _| true).unwrap();
+    let shrunk = shrink(Effort::Full, &program, &options, seed, |_| true).unwrap();
     assert_eq!(shrunk.case.size(), "3 operations, 1 node and 1 clock fault");
     let small =
         judge_run(program, &shrunk.options(&options, seed).unwrap(), shrunk.case.seed).unwrap();
     assert!(small.printed().contains("n0's wall clock jumped back "), "{}", small.printed());
-    let story = shrunk.in_words(0.0, Some(&small));
+    let story = shrunk.describe(&shrunk.effort(0.0), Some(&small.finished()));
     assert!(story.contains("n0's clock jumps back "), "{story}");
 }
 

@@ -5,11 +5,12 @@
 
 mod built_in;
 
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::{env, fs, process};
 
 use common::Mutex;
-use world::encoding::BYTE_ORDER_MARK;
+use world::encoding::read_text;
 use world::error::Error;
 
 use self::built_in::BUILT_IN;
@@ -21,11 +22,10 @@ pub const SEEDS: u64 = 10;
 
 /// One step towards a challenge.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Checkpoint {
     /// The scenario's file.
     pub path: PathBuf,
-    /// The file's name in words: `first step` for `1-first-step.toml`. A first line such as `# Name: a restart` overrides it.
+    /// The file's name in words: `first step` for `1-first-step.toml`.
     pub name: String,
     /// The comment at the top of the file, which says what happens and what is required.
     pub description: String,
@@ -74,21 +74,15 @@ impl Checkpoint {
     }
 
     fn read(path: PathBuf) -> Result<Checkpoint, Error> {
-        let text = fs::read_to_string(&path).map_err(Error::path("read", &path))?;
+        let text = File::open(&path).and_then(read_text).map_err(Error::path("read", &path))?;
         Ok(Checkpoint::parse(path, &text))
     }
 
     fn parse(path: PathBuf, text: &str) -> Checkpoint {
-        let text = text.trim_start_matches(BYTE_ORDER_MARK).trim_start();
-        let mut comment: Vec<&str> =
-            text.lines().map_while(|line| line.strip_prefix("# ")).collect();
+        let comment: Vec<&str> =
+            text.trim_start().lines().map_while(|line| line.strip_prefix("# ")).collect();
         let words = path.file_stem().unwrap_or_default().to_string_lossy().replace('-', " ");
-        let mut name = words.trim_start_matches(char::is_numeric).trim().to_owned();
-        // Users pass the file to `SCENARIO=`, so a checkpoint that gets a new name keeps its path.
-        if let Some(new_name) = comment.first().and_then(|line| line.strip_prefix("Name: ")) {
-            name = new_name.to_owned();
-            comment.remove(0);
-        }
+        let name = words.trim_start_matches(char::is_numeric).trim().to_owned();
         Checkpoint { path, name, description: comment.join(" "), is_built_in: false }
     }
 }
@@ -128,14 +122,5 @@ mod tests {
         let path = folder.path().join("1-first.toml");
         fs::write(&path, "\u{feff}# One node\r\n# fails.\r\nworkload = 'echo'\r\n").unwrap();
         assert_eq!(Checkpoint::read(path).unwrap().description, "One node fails.");
-    }
-
-    #[test]
-    fn a_name_in_the_comment_replaces_the_name_of_the_file() {
-        let parse = |text| Checkpoint::parse(PathBuf::from("1-old-name.toml"), text);
-        assert_eq!(parse("# One node fails.\n").name, "old name");
-        let renamed = parse("# Name: new name\n# One node fails.\n");
-        assert_eq!(renamed.name, "new name");
-        assert_eq!(renamed.description, "One node fails.");
     }
 }

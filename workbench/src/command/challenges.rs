@@ -14,7 +14,6 @@ const HEADINGS: [&str; 6] = ["CHALLENGE", "WORKLOAD", "NODES", "RATE", "LATENCY"
 
 /// Lists the challenges, or shows one challenge's flags and targets
 #[derive(Args)]
-#[non_exhaustive]
 pub struct ChallengesArguments {
     /// The challenge to show [default: list them all]
     name: Option<String>,

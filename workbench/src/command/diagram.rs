@@ -9,7 +9,7 @@ use world::time::Time;
 
 use crate::output::run_info::RunInfo;
 use crate::output::whole_run::read_with_whole_journal;
-use crate::report::diagram::{diagram, window_of};
+use crate::report::diagram::{busiest_window, diagram};
 use crate::report::message_window::{MessageWindow, Subject, Window};
 use crate::report::violation::FirstViolation;
 use crate::run::FinishedRun;
@@ -65,7 +65,7 @@ impl DiagramArguments {
                 let explanation = run.explain()?;
                 let violation =
                     FirstViolation::of(&run.info, &run.history, run.results.as_ref(), &explanation);
-                return Ok(window_of(&messages, &explanation, violation.as_ref()));
+                return Ok(busiest_window(&messages, &explanation, violation.as_ref()));
             }
             (Some(from), None) => Window { from, to: from + second },
             (None, Some(to)) => Window { from: to - second, to },

@@ -17,12 +17,11 @@ use super::shared::node_program::{DrawByDefault, NodeProgram, check_for_processe
 use super::shared::shrinking::{BRIEF_SEARCH, Shrinking, scenario_command};
 use super::shared::stale_program;
 use super::shared::status_line::StatusLine;
-use super::single_run::conclude::{conclude_below, print_what_is_left};
+use super::single_run::conclude::{conclude, print_what_is_left};
 use super::single_run::scenario_file::write_scenario;
 use super::single_run::{no_verdict, print_race_note};
 use super::subprocess::updates::{self, ShrinkResult, Update};
 use crate::options::Options;
-use crate::options::plan_source::PlanSource;
 use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::report::index::update_index;
 use crate::report::story::store_story;
@@ -76,7 +75,7 @@ impl ProcessShrinkArguments {
         let runs =
             jobs.map_or("many runs".to_owned(), |jobs| format!("at most {}", counted(jobs, "run")));
         print_stderr(&format!("{introduction}, seed {seed}: shrinking, with {runs} at once"));
-        print_race_note(&introduction);
+        print_race_note(options.for_seed(seed).race());
         let start = Instant::now();
         let shrinking = Shrinking::of_processes(&pool, &options, seed, failing, None)?;
         let is_for_watch = updates::are_requested();
@@ -167,7 +166,7 @@ fn store(
     let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
     let run = run.store(&store)?;
     let story = store_story(&run, &store)?.unwrap_or_default();
-    print(&conclude_below(&story, &run, PlanSource::of(&options), &store, console)?)?;
+    print(&conclude(&run, &story, &store, console)?)?;
     let status = error.map_or(Verdict::Invalid.exit_status(), |error| {
         print_what_is_left(&store, &error, &options, console);
         no_verdict(&error, seed)

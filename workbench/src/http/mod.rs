@@ -16,7 +16,6 @@ mod tests;
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 use std::thread;
 
@@ -34,12 +33,6 @@ pub struct LocalServer {
     guard: Guard,
     post_handlers: BTreeMap<&'static str, PostHandler>,
 }
-
-// Existing programs rely on `LocalServer` having these traits, but the compiler cannot infer them for a struct that
-// holds a `dyn Fn`. Implementing them is safe: the handlers run on the server's threads, so a panic in the caller
-// cannot interrupt a handler.
-impl UnwindSafe for LocalServer {}
-impl RefUnwindSafe for LocalServer {}
 
 impl LocalServer {
     /// Listens on `port`. Port 0 selects any free port. Requests wait until [`serve`](Self::serve) is called.

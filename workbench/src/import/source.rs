@@ -5,9 +5,8 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use flate2::read::MultiGzDecoder;
-use world::encoding::BYTE_ORDER_MARK;
+use world::encoding::read_text;
 use world::error::Error;
-use world::json::file::read_text;
 
 /// The path that stands for standard input.
 pub const STDIN: &str = "-";
@@ -64,17 +63,7 @@ fn decode(mut bytes: Vec<u8>) -> Result<String, String> {
     if let Some((_, advice)) = OTHER_FORMATS.iter().find(|(start, _)| bytes.starts_with(start)) {
         return Err((*advice).to_owned());
     }
-    let text = into_text(bytes).map_err(|error| error.to_string())?;
+    let text = read_text(&bytes[..]).map_err(|error| error.to_string())?;
     let has_only_carriage_returns = !text.trim_end().contains('\n');
     Ok(if has_only_carriage_returns { text.replace('\r', "\n") } else { text })
-}
-
-/// Like [`read_text`], but doesn't copy a file in plain UTF-8.
-fn into_text(bytes: Vec<u8>) -> io::Result<String> {
-    let is_plain = matches!(bytes[..], [1..=255, 1..=255, ..])
-        && !bytes.starts_with(BYTE_ORDER_MARK.as_bytes());
-    if !is_plain {
-        return read_text(&bytes[..]);
-    }
-    String::from_utf8(bytes).or_else(|error| read_text(error.as_bytes()))
 }

@@ -11,7 +11,7 @@ use world::error::Error;
 use super::experiment::Prepared;
 use super::{Experiment, LabRun, LabStep, LabVerdict, limits, run};
 use crate::options::Options;
-use crate::shrink::{Case, shrink_briefly};
+use crate::shrink::{Case, Effort, shrink};
 use crate::simulation::finish_run;
 
 /// A question about an experiment.
@@ -72,7 +72,7 @@ fn try_each(
 
 fn smallest(program: &Program, experiment: &Experiment) -> Result<serde_json::Value, Error> {
     let Prepared { options, seed, .. } = experiment.prepare(&experiment.cluster()?)?;
-    let shrunk = shrink_briefly(program, &options, seed, || true)?;
+    let shrunk = shrink(Effort::Brief, program, &options, seed, |_| true)?;
     let Case { options: small, seed, scenario } = shrunk.case;
     // Shrinking drops the checks that are unrelated to the failure. Restore them, because the user may edit the result.
     let Options { strict, availability, targets, .. } = options;

@@ -9,23 +9,10 @@ use world::workload::{Explanation, Results};
 
 use super::rows::Rows;
 use super::run_info::RunInfo;
-use super::summary::{outage_entry, panic_entry, summary};
+use super::summary::{outage_entry, summary};
 
-/// Renders the summary. `store` and `report` are the paths to print, and `style` colours the verdict.
-pub fn render_summary(
-    info: &RunInfo,
-    results: &Results,
-    explanation: &Explanation,
-    store: &Path,
-    report: Option<&str>,
-    style: Style,
-) -> String {
-    let panics = panic_entry(&info.panics);
-    render_summary_with(info, results, &panics, explanation, store, report, style)
-}
-
-/// Like [`render_summary`], but with `rows` in place of the list of panics.
-pub(crate) fn render_summary_with(
+/// Renders the summary, with the extra `rows`. `store` and `report` are the paths to print, and `style` colours the verdict.
+pub(crate) fn render_summary(
     info: &RunInfo,
     results: &Results,
     rows: &str,

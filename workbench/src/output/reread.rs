@@ -82,11 +82,7 @@ pub fn read_stored_history(
     nodes: &NodeNames,
     workload: WorkloadKind,
 ) -> Result<History, Error> {
-    let is_first = upgrade::is_first_version(store)?;
-    store.read("history.json", |file| match is_first {
-        true => read_history(upgrade::history(file)?.as_bytes(), nodes, workload),
-        false => read_history(file, nodes, workload),
-    })
+    upgrade::history(store, |file| read_history(file, nodes, workload))
 }
 
 /// Parses the contents of a `history.json`. Fails if the file is unreadable or malformed.
@@ -107,14 +103,14 @@ pub(super) fn read_custom_history(file: impl BufRead, nodes: &NodeNames) -> io::
 
 /// `operation` converts the name of an operation or a fault to a `&'static str`, or returns `None` if it is unknown.
 fn read_events(
-    file: impl BufRead,
+    mut file: impl BufRead,
     nodes: &NodeNames,
     workload: WorkloadKind,
     operation: &dyn Fn(&str) -> Option<&'static str>,
 ) -> io::Result<History> {
     let mut history = History::new();
     let mut open = IndexMap::default();
-    read_list(file, |text| {
+    read_list(&mut file, &mut |text| {
         let event: StoredEvent =
             serde_json::from_str(text).map_err(|error| without_place(&error))?;
         let added = operation(&event.f)

@@ -1,12 +1,9 @@
 //! `run.json`: a run's settings and outcome. This file and `history.json` are enough to check the run again.
 
-use std::io;
-
 use serde::{Deserialize, Serialize};
 use workbench_make::Invocation;
 use world::checker::{Availability, Targets, Verdict};
 use world::error::Error;
-use world::json::file::read_text;
 use world::names::NodeNames;
 use world::record::history::History;
 use world::record::invalid_output::InvalidOutput;
@@ -15,12 +12,12 @@ use world::record::outages::{Outage, OutageKind, outages};
 use world::record::partitions::PartitionRecord;
 use world::record::recording::Recording;
 use world::time::Time;
-use world::workload::{Input, WorkloadKind, WorkloadOptions};
+use world::workload::{Input, Results, WorkloadKind, WorkloadOptions};
 
 use super::panics::panics_in_activity;
 use super::{custom_name, upgrade};
-use crate::options::Options;
-use crate::store::Store;
+use crate::options::{JudgedAs, NamedRace, Options};
+use crate::store::{RUN, Store};
 
 /// The contents of `run.json`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -67,6 +64,12 @@ pub struct RunInfo {
     pub invalid_output: InvalidOutput,
     /// Replies that matched no client's request. A late reply to a request that timed out is not included.
     pub unexpected_replies: InvalidOutput,
+    /// The rules by which the run is judged.
+    #[serde(rename = "plan-source")]
+    pub judged_as: JudgedAs,
+    /// The race that `--draw` has chosen for this seed, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub race: Option<NamedRace>,
 }
 
 /// How a run ended.
@@ -113,17 +116,25 @@ impl RunInfo {
             traffic: recording.traffic,
             invalid_output: recording.invalid_output.clone(),
             unexpected_replies: recording.unexpected_replies.clone(),
+            judged_as: JudgedAs::of(options),
+            race: options.race(),
         }
     }
 
     /// Reads a stored run's `run.json`. Fails if it is unreadable or malformed.
     pub fn read(store: &Store) -> Result<RunInfo, Error> {
-        let text = store.read("run.json", read_text)?;
-        match upgrade::run(&text, store)? {
-            Some(run) => serde_json::from_value(run).map_err(io::Error::from),
-            None => custom_name::read(&text).map(|(info, _)| info),
-        }
-        .map_err(|error| store.unreadable("run.json", error))
+        let parsed = custom_name::read(upgrade::run(store)?);
+        parsed.map(|(info, _)| info).map_err(|error| store.unreadable(RUN, error))
+    }
+
+    /// Writes `run.json`. `custom` is the workload's name, unless it is built in.
+    pub(crate) fn write(&self, custom: Option<&str>, store: &Store) -> Result<(), Error> {
+        custom_name::write(store, RUN, self, custom)
+    }
+
+    /// Checks the run's history by the rules that apply to this run.
+    pub fn check(&self, history: &History) -> Results {
+        self.judged_as.check(&self.input(history))
     }
 
     /// The run's title, which names its stage and challenge. `None` unless `make` started the run.

@@ -2,15 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 use world::error::Error;
-use world::json::file::read_value;
 use world::workload::Results;
 use world::workload::set::Outcome;
 
 use super::upgrade;
-use crate::store::Store;
-
-/// The name of the file.
-pub const SUMMARY: &str = "summary.json";
+use crate::store::{SUMMARY, Store};
 
 /// The contents of `summary.json`. Only a run with a verdict has this file.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -67,10 +63,7 @@ impl RunNumbers {
 
     /// Reads a stored run's statistics. Fails if they are unreadable or malformed.
     pub fn read(store: &Store) -> Result<RunNumbers, Error> {
-        if store.has(SUMMARY) || !store.has("results.json") {
-            return store.read(SUMMARY, read_value);
-        }
         let summary = upgrade::summary(store)?;
-        serde_json::from_value(summary).map_err(|error| store.unreadable("results.json", error))
+        serde_json::from_value(summary).map_err(|error| store.unreadable(SUMMARY, error))
     }
 }

@@ -8,8 +8,6 @@ use world::network::partition::PartitionShape;
 use world::text::{counted, escape_control};
 use world::time::Time;
 
-use super::upgrade;
-
 /// How the run of one seed ended: a line of `runs.jsonl`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct SeedOutcome {
@@ -125,15 +123,6 @@ impl SeedOutcome {
         (self.is_measured() && !is_race).then_some(self.msgs_per_op)
     }
 
-    /// Parses a line of `runs.jsonl`, which any version of the workbench may have written.
-    pub fn read(line: &str) -> serde_json::Result<SeedOutcome> {
-        // Try the current format first, because nearly all lines use it.
-        serde_json::from_str(line).or_else(|error| {
-            let earlier = upgrade::seed_outcome(serde_json::from_str(line)?);
-            earlier.map_or(Err(error), |json| serde_json::from_str(&json.to_string()))
-        })
-    }
-
     /// Whether the run is valid.
     pub fn is_valid(&self) -> bool {
         self.verdict == Some(Verdict::Valid)
@@ -166,7 +155,6 @@ impl SeedOutcome {
     /// Whether this run is shrunk if it is a checkpoint's. How many requests must succeed in a checkpoint depends on
     /// exactly when they are sent, and to which nodes. A correct server could fail the few that shrinking would leave,
     /// for example before it has elected a leader.
-    #[doc(hidden)]
     pub fn is_shrinkable_checkpoint(&self) -> bool {
         self.is_shrinkable() && self.has_violation()
     }

@@ -12,7 +12,7 @@ use world::workload::{Results, WorkloadKind, WorkloadOptions};
 
 use super::run_info::{RunInfo, RunOutcome};
 use super::seed_outcome::SeedOutcome;
-use crate::options::{Options, RaceDescription};
+use crate::options::{NamedRace, Options};
 
 /// The findings that can make a verdict unknown, although Maelstrom would call the run valid.
 const LITTLE_EVIDENCE: [Finding; 3] =
@@ -22,7 +22,7 @@ pub(crate) type NotesBySeed = BTreeMap<u64, Vec<String>>;
 
 /// What the notes need to know about a run that isn't valid.
 struct FailedRun<'a> {
-    introduction: &'a str,
+    race: Option<NamedRace>,
     /// `None` for a custom workload, which Maelstrom can't run at all.
     workload: Option<WorkloadKind>,
     workload_options: &'a WorkloadOptions,
@@ -33,7 +33,7 @@ struct FailedRun<'a> {
 
 impl FailedRun<'_> {
     fn notes(&self) -> Vec<String> {
-        race_note(self.introduction).into_iter().chain(self.finding_note()).collect()
+        self.race.map(race_note).into_iter().chain(self.finding_note()).collect()
     }
 
     /// Returns `None` if Maelstrom would reject this history too.
@@ -78,7 +78,7 @@ pub(crate) fn notes_on_run(
     }
     let findings = results.map(Results::findings).unwrap_or_default();
     let run = FailedRun {
-        introduction: &info.introduction,
+        race: info.race,
         workload: history.judgement().is_none().then_some(info.workload),
         workload_options: &info.workload_options,
         failure: results.and_then(Results::deciding_finding).map(|finding| finding.0),
@@ -94,7 +94,7 @@ pub(crate) fn notes_on_seed(options: &Options, outcome: &SeedOutcome) -> Vec<Str
     }
     let options = options.for_seed(outcome.seed);
     let run = FailedRun {
-        introduction: &options.introduction(),
+        race: options.race(),
         workload: options.built_in_workload(),
         workload_options: &options.workload_options,
         failure: outcome.failure.as_deref().filter(|_| outcome.is_measured()),
@@ -103,10 +103,13 @@ pub(crate) fn notes_on_seed(options: &Options, outcome: &SeedOutcome) -> Vec<Str
     run.notes()
 }
 
-/// Describes the race of the run with this `introduction`, if the run is a race.
-pub(crate) fn race_note(introduction: &str) -> Option<String> {
-    let RaceDescription { name, plan } = RaceDescription::in_introduction(introduction)?;
-    Some(format!("This seed tests \"{name}\", a case that Maelstrom doesn't have. {plan}"))
+/// Says that a run was a race, and what that race does.
+pub(crate) fn race_note(race: NamedRace) -> String {
+    format!(
+        "This seed tests \"{}\", a case that Maelstrom doesn't have. {}",
+        race.name(),
+        race.plan()
+    )
 }
 
 /// Whether Maelstrom 0.2.4 has a check that objects to a run with this finding.

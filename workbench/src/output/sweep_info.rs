@@ -5,17 +5,14 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 use workbench_make::Invocation;
 use world::error::Error;
-use world::json::file::read_text;
 use world::workload::{Workload, WorkloadKind};
 
 use super::stricter::NotesBySeed;
 pub use super::sweep_numbers::{Spread, SweepNumbers};
+pub(crate) use super::upgrade_sweep::read_outcomes;
 use super::{custom_name, upgrade_sweep};
 use crate::options::Options;
-use crate::store::Store;
-
-/// The name of the file.
-pub const SWEEP: &str = "sweep.json";
+use crate::store::{SWEEP, Store};
 
 /// The placeholder for the seed in a command. It has no shell metacharacters, so quoting the command leaves it intact.
 const ANY_SEED: &str = "@seed@";
@@ -68,14 +65,8 @@ impl SweepInfo {
 
     /// Reads a stored sweep's `sweep.json`. Fails if it is unreadable or malformed.
     pub fn read(store: &Store) -> Result<SweepInfo, Error> {
-        if !store.has(SWEEP)
-            && let Some(sweep) = store.read("runs.jsonl", upgrade_sweep::sweep)?
-        {
-            return serde_json::from_value(sweep)
-                .map_err(|error| store.unreadable("runs.jsonl", error));
-        }
-        let (info, custom_workload) =
-            store.read(SWEEP, |file| custom_name::read(&read_text(file)?))?;
+        let parsed = custom_name::read(upgrade_sweep::sweep(store)?);
+        let (info, custom_workload) = parsed.map_err(|error| store.unreadable(SWEEP, error))?;
         Ok(SweepInfo { custom_workload, ..info })
     }
 

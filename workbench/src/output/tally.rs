@@ -38,7 +38,6 @@ pub struct Tally {
     first_failing: Option<u64>,
     first_invalid: Option<u64>,
     groups: RunGroups,
-    smallest: Option<SmallestRun>,
     slept: Vec<Duration>,
 }
 
@@ -52,8 +51,8 @@ pub struct SmallestRun {
 }
 
 impl SmallestRun {
-    /// `other` is the run's finding, if the original run doesn't have that finding.
-    pub(crate) fn add_to(&self, rows: &mut Rows, other: Option<Finding>) {
+    /// Adds the summary's rows about this run. `other` is the run's finding, if the original run doesn't have that finding.
+    pub fn add_to(&self, rows: &mut Rows, other: Option<Finding>) {
         let result = match other {
             None => "to reproduce it".to_owned(),
             Some(finding) => format!("for another failure, {}", finding.name()),
@@ -108,11 +107,6 @@ impl Tally {
     /// Each run's [`SeedOutcome::slept`].
     pub fn slept(&self) -> &[Duration] {
         &self.slept
-    }
-
-    /// Sets the smallest failing run, which was found by shrinking the [first failing](Tally::first_failing) seed.
-    pub fn add_smallest(&mut self, smallest: SmallestRun) {
-        self.smallest = Some(smallest);
     }
 
     /// Whether the sweep should stop early, because a run stalled or exceeded a limit on resources, or because several runs
@@ -173,13 +167,6 @@ impl Tally {
         }
     }
 
-    /// The summary. `reproduce` gives the command for a seed.
-    pub fn summary(&self, reproduce: impl Fn(u64) -> String) -> String {
-        let mut rows = self.verdict_rows(&NotesBySeed::new(), &reproduce);
-        self.smallest.iter().for_each(|smallest| smallest.add_to(&mut rows, None));
-        rows.to_string() + &self.closing_rows(reproduce)
-    }
-
     /// The notes on the first run with each kind of failure. `options` are the sweep's flags.
     pub(crate) fn notes(&self, options: &Options) -> NotesBySeed {
         let failures = self.groups.first_failures().iter();
@@ -188,11 +175,8 @@ impl Tally {
     }
 
     /// The summary's opening rows: the verdicts, and how runs failed.
-    pub(crate) fn verdict_rows(
-        &self,
-        notes: &NotesBySeed,
-        reproduce: impl Fn(u64) -> String,
-    ) -> Rows {
+    pub fn verdict_rows(&self, options: &Options) -> Rows {
+        let notes = self.notes(options);
         let name = |verdict: &Option<Verdict>| verdict.map_or("without verdict", Verdict::name);
         let verdicts = self.verdicts.iter();
         let verdicts: Vec<String> =
@@ -214,7 +198,7 @@ impl Tally {
                 None => format!("the first is seed {first}"),
             };
             rows.add(label, format!("{runs} with {}; {details}", group.with));
-            rows.add_whole("", format!("  {}", reproduce(first)));
+            rows.add_whole("", format!("  {}", options.reproduce(first)));
             for note in notes.get(&first).into_iter().flatten() {
                 rows.add_under(note);
             }
@@ -228,9 +212,9 @@ impl Tally {
 
     /// The summary's closing rows. If no run failed, they show the costs. Otherwise they describe the runs that passed.
     /// Warnings come last.
-    pub(crate) fn closing_rows(&self, reproduce: impl Fn(u64) -> String) -> String {
+    pub fn closing_rows(&self, options: &Options) -> String {
         let rows = if self.groups.failed().is_empty() { self.costs() } else { self.passed() };
-        format!("{rows}{}", self.warning_rows(reproduce))
+        format!("{rows}{}", self.warning_rows(|seed| options.reproduce(seed)))
     }
 
     /// A row for each kind of warning, with a command that reproduces a run with that warning.

@@ -1,11 +1,9 @@
-//! Converts files from earlier versions of the workbench to the current JSON, so that other code reads only one format.
-//!
-//! The *first version* is the oldest file format. It had no `summary.json` or `sweep.json`, and used other names for
-//! some fields. Fields that are missing from its `run.json` are taken from `results.json`.
+//! Reads the files of a run, and converts older [formats](Format) to the current JSON. Other code knows only one format.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
 
+use clap::ValueEnum;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 use world::checker::Availability;
@@ -13,7 +11,9 @@ use world::error::Error;
 use world::json::fields::without_place;
 use world::json::file::{read_list, read_value};
 
-use crate::store::Store;
+use super::format::Format;
+use crate::options::NamedRace;
+use crate::store::{RUN, SUMMARY, Store};
 
 /// One more than the largest valid node count. A damaged file can claim a huge count, so we cap the count at this
 /// value before generating node names. The capped count is still invalid, so the file is rejected later.
@@ -86,13 +86,21 @@ impl FirstResults {
     }
 }
 
-fn is_first(run: &Json) -> bool {
-    run.get("repeat").is_some()
+/// The contents of `run.json`.
+pub fn run(store: &Store) -> Result<Json, Error> {
+    let format = Format::of(store)?;
+    let mut run: Json = store.read(RUN, read_value)?;
+    if format < Format::V1 {
+        run = run_to_v1(&run, store)?;
+    }
+    if format < Format::V2 {
+        run_to_v2(&mut run);
+    }
+    Ok(run)
 }
 
-/// Upgrades the text of a `run.json`. Returns `None` if it isn't from the first version.
-pub fn run(text: &str, store: &Store) -> Result<Option<Json>, Error> {
-    let Some(run) = serde_json::from_str(text).ok().filter(is_first) else { return Ok(None) };
+/// Fields that are missing from the first release's `run.json` are taken from `results.json`.
+fn run_to_v1(run: &Json, store: &Store) -> Result<Json, Error> {
     // A run that did not finish has no `results.json`.
     let is_judged = run["outcome"].is_string();
     let results = if is_judged { FirstResults::read(store)? } else { FirstResults::default() };
@@ -103,7 +111,7 @@ pub fn run(text: &str, store: &Store) -> Result<Option<Json>, Error> {
         rename(&mut partition, &[("unheard", "blocked")]);
         partition
     });
-    Ok(Some(json!({
+    Ok(json!({
         "workload": run["workload"],
         "introduction": run["introduction"],
         "reproduce": run["repeat"],
@@ -117,13 +125,27 @@ pub fn run(text: &str, store: &Store) -> Result<Option<Json>, Error> {
         "traffic": results.traffic(),
         "invalid-output": lines_by_node(&results.faults, &nodes),
         "unexpected-replies": lines_by_node(&results.unasked, &nodes),
-    })))
+    }))
 }
 
-/// Whether an old run was a scenario. Before `run.json` had the key `plan-source`, only the run's introduction said so:
-/// `echo on 1 node: a scenario of 2 steps`.
-pub fn is_scenario(introduction: &str) -> bool {
-    introduction.contains(": a scenario of ")
+/// Only the introduction said whether a run was a race, and in early releases, whether it was a scenario:
+///
+/// ```text
+/// broadcast on 5 nodes: 11.2 s, the race "quiet partition", no latency, as drawn
+/// echo on 1 node: a scenario of 2 steps
+/// ```
+fn run_to_v2(run: &mut Json) {
+    let introduction = run["introduction"].as_str().unwrap_or_default().to_owned();
+    let Some(fields) = run.as_object_mut() else { return };
+
+    let source = if introduction.contains(": a scenario of ") { "scenario" } else { "seed" };
+    fields.entry("plan-source").or_insert(source.into());
+
+    let is_named =
+        |race: &&NamedRace| introduction.contains(&format!("the race \"{}\"", race.name()));
+    if let Some(race) = NamedRace::value_variants().iter().find(is_named) {
+        fields.insert("race".to_owned(), json!(race));
+    }
 }
 
 /// The availability that the run required, according to `--availability` in its command line. A recorded `make` command
@@ -146,8 +168,11 @@ fn lines_by_node(lines: &BTreeMap<String, Json>, nodes: &[String]) -> Vec<Json> 
     lines.into_iter().map(of_node).collect()
 }
 
-/// Builds a `summary.json` from the `results.json` of the run in `store`.
+/// The contents of `summary.json`. For the first release, they come from `results.json`.
 pub fn summary(store: &Store) -> Result<Json, Error> {
+    if Format::of(store)? > Format::V0 {
+        return store.read(SUMMARY, read_value);
+    }
     let results = FirstResults::read(store)?;
     let workload = &results.workload;
     let latency = |point: &str| workload.stable_latencies.get(point);
@@ -168,16 +193,24 @@ pub fn summary(store: &Store) -> Result<Json, Error> {
     }))
 }
 
-pub fn is_first_version(store: &Store) -> Result<bool, Error> {
-    store.read("run.json", |file| Ok(is_first(&read_value(file)?)))
+/// Calls `read` with the contents of `history.json`.
+pub fn history<T>(
+    store: &Store,
+    read: impl FnOnce(&mut dyn BufRead) -> io::Result<T>,
+) -> Result<T, Error> {
+    let format = Format::of(store)?;
+    store.read("history.json", |mut file| match format {
+        Format::V0 => read(&mut history_to_v1(file)?.as_bytes()),
+        Format::V1 | Format::V2 => read(&mut file),
+    })
 }
 
-/// Upgrades a `history.json`. For each read, adds a count of the returned values that no client had broadcast.
-/// The first version didn't classify malformed replies, so a reply's error text is reused as its kind.
-pub fn history(file: impl BufRead) -> io::Result<String> {
+/// For each read, adds a count of the returned values that no client had broadcast.
+/// The first release didn't classify malformed replies, so a reply's error text is reused as its kind.
+fn history_to_v1(mut file: impl BufRead) -> io::Result<String> {
     let mut events = vec![];
     let mut broadcast = 0;
-    read_list(file, |text| {
+    read_list(&mut file, &mut |text| {
         let mut event: Json = serde_json::from_str(text).map_err(|error| without_place(&error))?;
         if event["type"] == "invoke" && event["f"] == "broadcast" {
             broadcast += 1;
@@ -198,23 +231,7 @@ pub fn history(file: impl BufRead) -> io::Result<String> {
     Ok(format!("[{}]", events.join(",\n")))
 }
 
-/// Upgrades a line of `runs.jsonl`, or returns `None` if the line isn't from the first version. That version recorded
-/// no operation counts or stable latencies.
-pub fn seed_outcome(mut line: Json) -> Option<Json> {
-    line.get("settled_millis")?;
-    rename(&mut line, &[("settled_millis", "converged_millis")]);
-    for partition in line["partitions"].as_array_mut().into_iter().flatten() {
-        rename(partition, &[("stopped", "dropped"), ("got_round", "delivered_before_heal")]);
-    }
-    for name in line["findings"].as_array_mut().into_iter().flatten() {
-        *name = finding(name.as_str().unwrap_or_default()).into();
-    }
-    line["operations"] = 0.into();
-    line["ok"] = 0.into();
-    Some(line)
-}
-
-fn finding(name: &str) -> &str {
+pub(super) fn finding(name: &str) -> &str {
     match name {
         "not-messages" => "invalid-output",
         "unasked-replies" => "unexpected-replies",
@@ -222,7 +239,7 @@ fn finding(name: &str) -> &str {
     }
 }
 
-fn rename(object: &mut Json, names: &[(&str, &str)]) {
+pub(super) fn rename(object: &mut Json, names: &[(&str, &str)]) {
     let Some(fields) = object.as_object_mut() else { return };
     for (old, new) in names {
         if let Some(value) = fields.remove(*old) {

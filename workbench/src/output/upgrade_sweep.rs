@@ -1,32 +1,63 @@
-//! Upgrades a sweep (one test, run with many seeds) from the oldest file format, which had no `sweep.json`.
-
-use std::io::{self, BufRead};
+//! Reads the files of a sweep, and converts older [formats](Format) to the current JSON.
 
 use serde_json::{Value as Json, json};
-use world::json::file::read_lines;
+use world::error::Error;
+use world::json::file::{parse_lines, read_value};
 
+use super::format::Format;
 use super::seed_outcome::SeedOutcome;
 use super::tally::Tally;
+use super::upgrade::{finding, rename};
+use crate::store::{RUNS, SWEEP, Store};
 
-/// Builds a `sweep.json` from `runs.jsonl`. Returns `None` if `runs.jsonl` is empty or has a newer format.
-///
-/// `runs.jsonl` doesn't record the sweep's flags, so the workload is guessed and the command is left empty.
-pub fn sweep(runs: impl BufRead) -> io::Result<Option<Json>> {
+/// The contents of `sweep.json`.
+pub fn sweep(store: &Store) -> Result<Json, Error> {
+    match Format::of(store)? {
+        Format::V0 => sweep_to_v1(store),
+        Format::V1 | Format::V2 => store.read(SWEEP, read_value),
+    }
+}
+
+/// The lines of `runs.jsonl`.
+pub fn read_outcomes(
+    store: &Store,
+) -> Result<impl Iterator<Item = Result<SeedOutcome, Error>>, Error> {
+    let format = Format::of(store)?;
+    let parse = move |line: &str| match format {
+        Format::V0 => serde_json::from_value(outcome_to_v1(serde_json::from_str(line)?)),
+        Format::V1 | Format::V2 => serde_json::from_str(line),
+    };
+    let outcomes = parse_lines(store.read(RUNS, Ok)?, parse);
+    Ok(outcomes.map(|outcome| outcome.map_err(|error| store.unreadable(RUNS, error))))
+}
+
+/// The first release recorded no operation counts or stable latencies.
+fn outcome_to_v1(mut line: Json) -> Json {
+    rename(&mut line, &[("settled_millis", "converged_millis")]);
+    for partition in line["partitions"].as_array_mut().into_iter().flatten() {
+        rename(partition, &[("stopped", "dropped"), ("got_round", "delivered_before_heal")]);
+    }
+    for name in line["findings"].as_array_mut().into_iter().flatten() {
+        *name = finding(name.as_str().unwrap_or_default()).into();
+    }
+    line["operations"] = 0.into();
+    line["ok"] = 0.into();
+    line
+}
+
+/// The first release had only `runs.jsonl`, which doesn't record the sweep's flags. So the workload is guessed, and
+/// the command is left empty.
+fn sweep_to_v1(store: &Store) -> Result<Json, Error> {
     let mut tally = Tally::default();
     let mut first = None;
     let mut has_values = false;
-    let mut is_first = true;
-    read_lines(runs, |line| {
-        is_first &= line.contains("\"settled_millis\"");
-        if is_first {
-            let outcome = SeedOutcome::read(line)?;
-            first = first.or(Some(outcome.seed));
-            has_values |= outcome.values > 0;
-            tally.add(outcome);
-        }
-        Ok(())
-    })?;
-    let Some(first) = first.filter(|_| is_first) else { return Ok(None) };
+    for outcome in read_outcomes(store)? {
+        let outcome = outcome?;
+        first.get_or_insert(outcome.seed);
+        has_values |= outcome.values > 0;
+        tally.add(outcome);
+    }
+
     let numbers = tally.numbers();
     let (workload, introduction) = match has_values {
         true => ("broadcast", "broadcast"),
@@ -34,14 +65,14 @@ pub fn sweep(runs: impl BufRead) -> io::Result<Option<Json>> {
         false if numbers.findings.contains_key("wrong-echoes") => ("echo", "echo"),
         false => ("echo", "echo or unique-ids"),
     };
-    Ok(Some(json!({
+    Ok(json!({
         "workload": workload,
         "introduction": introduction,
         "reproduce": "",
         "first-seed": first,
         "seeds": numbers.runs,
         "numbers": numbers,
-    })))
+    }))
 }
 
 #[cfg(test)]
@@ -51,13 +82,15 @@ mod tests {
     #[test]
     fn findings_of_a_sweep_have_todays_names() {
         let line = r#"{"seed":7,"verdict":"valid","findings":["not-messages","unasked-replies","failures"],"values":0,"lost":0,"incomplete":0,"msgs_per_op":2.5,"settled_millis":null,"partitions":[]}"#;
-        let outcome = SeedOutcome::read(line).unwrap();
-        assert_eq!(outcome.findings, ["invalid-output", "unexpected-replies", "failures"]);
-        let sweep = sweep(line.as_bytes()).unwrap().unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join(RUNS), line).unwrap();
+        let store = Store::folder(folder.path());
+        let findings = read_outcomes(&store).unwrap().next().unwrap().unwrap().findings;
+        assert_eq!(findings, ["invalid-output", "unexpected-replies", "failures"]);
+        let sweep = sweep(&store).unwrap();
         assert_eq!(
             (&sweep["introduction"], &sweep["first-seed"]),
             (&json!("echo or unique-ids"), &json!(7))
         );
-        assert!(super::sweep(&b""[..]).unwrap().is_none(), "it had judged no seed");
     }
 }

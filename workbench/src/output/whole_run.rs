@@ -3,16 +3,16 @@
 use serde::de::IgnoredAny;
 use world::checker::Finding;
 use world::error::Error;
-use world::json::file::{expect, read_text, read_value};
+use world::json::file::{expect, read_value};
 use world::record::history::History;
 use world::record::journal::count_messages;
 use world::record::judgement::Judgement;
 
-use super::custom_name;
 use super::reread::{read_custom_history, read_stored_history};
 use super::run_info::RunInfo;
 use super::run_numbers::RunNumbers;
-use crate::store::{JUDGEMENT, Store};
+use super::{custom_name, upgrade};
+use crate::store::{JUDGEMENT, RUN, Store};
 
 /// The file that stores the run's first conflict, if any. Nodes log *claims*, such as "the leader of term 2 is n1". Two
 /// claims conflict if they give different values for the same key.
@@ -44,8 +44,8 @@ pub fn read_whole_run(store: &Store) -> Result<(RunInfo, History), Error> {
 
 /// Reads the result of a custom workload's checker. Returns `None` if the run's workload is built in.
 pub(crate) fn read_judgement(store: &Store) -> Result<Option<Judgement>, Error> {
-    let (_, custom) =
-        store.read("run.json", |file| custom_name::read::<IgnoredAny>(&read_text(file)?))?;
+    let parsed = custom_name::read::<IgnoredAny>(upgrade::run(store)?);
+    let (_, custom) = parsed.map_err(|error| store.unreadable(RUN, error))?;
     custom.map(|_| store.read(JUDGEMENT, read_value)).transpose()
 }
 

@@ -69,6 +69,7 @@ mod tests {
             sent: Time::from_millis(sent),
             fate: Fate::Delivered { at: Time::from_millis(arrival) },
             duplicate: false,
+            queued: None,
             body: RawValue::NULL.to_owned(),
         };
         let messages =

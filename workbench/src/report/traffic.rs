@@ -1,11 +1,9 @@
 //! Message statistics of a run: counts by time and by network partition, and how broadcast values spread. They are
 //! computed from the run's journal, which records every message.
 
-use std::io::{self, BufRead};
-
 use world::endpoint::Endpoint;
 use world::record::journal::Fate;
-use world::record::message::{MessageRef, read_messages};
+use world::record::message::MessageRef;
 use world::record::propagation::Propagation;
 use world::time::Time;
 use world::workload::WorkloadKind;
@@ -54,16 +52,8 @@ pub struct Traffic {
 const MAX_INTERVALS: f64 = 120.0;
 
 impl Traffic {
-    /// Counts the messages in a run's journal.
-    ///
-    /// Fails as [`read_messages`] does.
-    pub fn read(info: &RunInfo, mut journal: impl BufRead) -> io::Result<Traffic> {
-        let mut traffic = Traffic::new(info);
-        read_messages(&info.nodes, &mut journal, &mut |message| traffic.count(message))?;
-        Ok(traffic)
-    }
-
-    pub(super) fn new(info: &RunInfo) -> Traffic {
+    /// Creates empty statistics for the run that `info` describes.
+    pub fn new(info: &RunInfo) -> Traffic {
         let stretch = round_up(info.end.seconds() / MAX_INTERVALS).max(0.1);
         Traffic {
             workload: info.workload,
@@ -80,7 +70,8 @@ impl Traffic {
         }
     }
 
-    pub(super) fn count(&mut self, message: MessageRef) {
+    /// Adds a message of the run.
+    pub fn count(&mut self, message: MessageRef) {
         if message.delivered().is_none() {
             self.undelivered[0] += 1;
             self.undelivered[if message.is_between_servers() { 2 } else { 1 }] += 1;
@@ -144,7 +135,7 @@ impl Traffic {
                 }
             }
             (_, Endpoint::Node(node)) if self.propagation.values() > 0 => {
-                self.propagation.delivered_from(message.src, message.body, node, at);
+                self.propagation.delivered(message.src, message.body, node, at);
             }
             _ => {}
         }

@@ -22,13 +22,13 @@ type Pair<'a> = (&'a Operation, &'a Event, Option<&'a Event>);
 
 /// The first thing that is wrong with a run.
 #[derive(Debug)]
-pub(crate) struct FirstViolation {
+pub struct FirstViolation {
     /// The operations or messages that the violation is about.
     pub focus: Focus,
     /// The time at which the violation starts.
     pub start: Time,
     /// The events at nodes that are part of the violation: two conflicting claims, a crash, or both.
-    pub events: Vec<NodeEvent>,
+    pub(crate) events: Vec<NodeEvent>,
     /// The operations that the violation's explanation relies on, as `(node, start time)`. Some may be outside `focus`.
     suspects: Vec<(String, Time)>,
 }
@@ -154,13 +154,13 @@ impl FirstViolation {
         operations
     }
 
-    pub fn symptoms(&self, info: &RunInfo, history: &History) -> Vec<Symptom> {
+    pub(crate) fn symptoms(&self, info: &RunInfo, history: &History) -> Vec<Symptom> {
         let operations = self.operations(info, history).into_iter();
         self.symptoms_with(operations.map(|pair| Symptom::of(history, pair)).collect())
     }
 
     /// Chooses what a replay highlights. If a value was lost, highlights the nodes whose last read is missing it.
-    pub fn evidence(&self, info: &RunInfo, history: &History) -> Evidence {
+    pub(crate) fn evidence(&self, info: &RunInfo, history: &History) -> Evidence {
         let FocusMessages::Value(value) = self.focus.messages else {
             let reveals = |&(operation, invoked, completed): &Pair| {
                 let node = &info.nodes[operation.node];
@@ -198,7 +198,7 @@ impl FirstViolation {
     }
 
     /// The symptoms, and then the later moments that the explanation relies on, such as the polls that miss a message.
-    pub fn symptoms_and_suspects(&self, info: &RunInfo, history: &History) -> Vec<Symptom> {
+    pub(crate) fn symptoms_and_suspects(&self, info: &RunInfo, history: &History) -> Vec<Symptom> {
         let mut symptoms = self.symptoms(info, history);
         let last = symptoms.last().map_or(Time::MAX, |symptom| symptom.at);
         for (name, time) in self.suspects.iter().filter(|(_, time)| *time > last).take(ENDS) {
@@ -210,7 +210,7 @@ impl FirstViolation {
     }
 
     /// Returns the given symptoms together with the violation's claims and crash, in time order.
-    pub fn symptoms_with(&self, mut operations: Vec<Symptom>) -> Vec<Symptom> {
+    pub(crate) fn symptoms_with(&self, mut operations: Vec<Symptom>) -> Vec<Symptom> {
         operations.extend(
             self.events.iter().map(|event| Symptom::without_operation(event.node, event.at)),
         );

@@ -11,21 +11,14 @@ use world::workload::Explanation;
 
 use super::FinishedRun;
 use super::states_file::write_states;
-use crate::options::plan_source::PlanSource;
-use crate::output::custom_name;
-use crate::output::plan_source::RunFile;
-use crate::output::run_numbers::{RunNumbers, SUMMARY};
+use crate::output::run_numbers::RunNumbers;
 use crate::output::whole_run::CONFLICT;
-use crate::store::{JUDGEMENT, MEMBERSHIP, Store};
+use crate::store::{JUDGEMENT, MEMBERSHIP, SUMMARY, Store};
 
 impl FinishedRun<'_> {
     /// Writes the history, the nodes' states and `run.json`. If the run has conflicting claims, a custom checker's
     /// result or membership changes, writes those too.
-    pub(crate) fn write_record_with(
-        &self,
-        plan_source: PlanSource,
-        store: &Store,
-    ) -> Result<(), Error> {
+    pub fn write_record(&self, store: &Store) -> Result<(), Error> {
         let FinishedRun { info, history, .. } = self;
         store.write("history.txt", |file| write_text(history, info.workload, file))?;
         store.write("history.json", |file| write_json(history, &info.nodes, file))?;
@@ -40,7 +33,7 @@ impl FinishedRun<'_> {
             store.write_pretty(MEMBERSHIP, &events)?;
         }
         let custom = history.judgement().map(|judgement| judgement.workload.as_str());
-        custom_name::write(store, "run.json", &RunFile { info, plan_source }, custom)
+        info.write(custom, store)
     }
 
     /// Writes the results and their explanation, if the run has a verdict.

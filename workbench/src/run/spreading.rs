@@ -37,7 +37,7 @@ fn slowest(run: &FinishedRun, count: usize) -> Option<Duration> {
         propagation.sent(message.src, message.dest, message.body);
         let (Endpoint::Node(node), Some(at)) = (message.dest, message.delivered()) else { return };
         if message.is_between_servers() {
-            propagation.delivered_from(message.src, message.body, node, at);
+            propagation.delivered(message.src, message.body, node, at);
         } else if let Some(value) = add.value_in(message.body) {
             propagation.broadcast(value, node, at);
             values.push((value, at));

@@ -60,8 +60,6 @@ use world::workload::explanation::Explanation;
 use self::judge::Attempt;
 use self::search::Search;
 use self::simulator::{Simulator, attempt};
-#[cfg(unix)]
-pub use crate::compat::MAX_SHRINKING_TIME as MAX_TIME;
 use crate::options::Options;
 use crate::output::run_info::RunInfo;
 use crate::output::tally::SmallestRun;
@@ -72,7 +70,7 @@ use crate::report::story::{Interruptions, disk_notes, story_of};
 use crate::report::violation::FirstViolation;
 use crate::run::FinishedRun;
 use crate::run::rejections::Rejections;
-use crate::simulation::{JudgedRun, judge_run};
+use crate::simulation::judge_run;
 
 /// The maximum number of runs that a search tries.
 pub const MAX_RUNS: usize = 2_000;
@@ -128,13 +126,8 @@ impl Shrunk {
         Ok(small)
     }
 
-    /// Summarises `run`, the smallest run, for a sweep. Returns `None` if a smaller run may exist.
-    pub fn summed_up(&self, run: &JudgedRun) -> Option<SmallestRun> {
-        (!self.is_cut_short && !self.is_whole()).then(|| self.summarize(&run.finished()))
-    }
-
     /// Summarises the smallest run, even if a smaller one may exist.
-    pub(crate) fn summarize(&self, run: &FinishedRun) -> SmallestRun {
+    pub fn summarize(&self, run: &FinishedRun) -> SmallestRun {
         const MAX_DISK_NOTES: usize = 2;
         /// How many messages are read to find out whether nodes use a service.
         const SAMPLED_MESSAGES: usize = 1_000;
@@ -162,13 +155,8 @@ impl Shrunk {
         self.is_cut_short.then_some("The search was cut short, so a smaller run may exist.")
     }
 
-    /// The output of `make shrink` after a search of `seconds`: the smallest `run`'s size, timeline and scenario.
-    pub fn in_words(&self, seconds: f64, run: Option<&JudgedRun>) -> String {
-        self.describe(&self.effort(seconds), run.map(JudgedRun::finished).as_ref())
-    }
-
     /// Formats the cost of the search: `232 runs, 4.0 s`.
-    pub(crate) fn effort(&self, seconds: f64) -> String {
+    pub fn effort(&self, seconds: f64) -> String {
         format!("{}, {seconds:.1} s", counted(self.runs, "run"))
     }
 
@@ -184,8 +172,8 @@ impl Shrunk {
         format!("{failure}: {from}\n  -> {}; {effort}\n{note}", case.size())
     }
 
-    /// Like [`Shrunk::in_words`], for a run that may have no verdict.
-    pub(crate) fn describe(&self, effort: &str, run: Option<&FinishedRun>) -> String {
+    /// The output of `make shrink`: the smallest `run`'s size, timeline and scenario, and the `effort` of the search.
+    pub fn describe(&self, effort: &str, run: Option<&FinishedRun>) -> String {
         let mut text = self.headline(effort);
         if self.is_whole() {
             return text;
@@ -243,39 +231,27 @@ fn first_paragraph(
     Some(paragraph)
 }
 
-/// Shrinks a failing run. A run that only missed a performance target is left as it is.
-///
-/// Before each attempt, `should_continue` is called with the best case so far and the number of runs tried. It can
-/// return false to end the search.
-///
-/// Returns an error if the run has no failure to shrink, or cannot be started.
-pub fn shrink(
-    program: &Program,
-    options: &Options,
-    seed: u64,
-    mut should_continue: impl FnMut(&Case, usize) -> bool,
-) -> Result<Shrunk, Error> {
-    shrink_with(Effort::Full, program, options, seed, &mut |so_far| {
-        should_continue(&so_far.case, so_far.runs)
-    })
-}
-
 /// How much work a search may do. The limits don't depend on the machine's speed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Effort {
+pub enum Effort {
+    /// For a search that the user has asked for.
     Full,
     /// Allows a third of the message budget, and limits the total number of operations. Used for searches that start
     /// automatically.
     Brief,
 }
 
-/// Like [`shrink`], but `should_continue` gets the whole result so far.
-pub(crate) fn shrink_with(
+/// Shrinks a failing run. A run that only missed a performance target is left as it is.
+///
+/// Before each attempt, `should_continue` is called with the result so far. It can return false to end the search.
+///
+/// Returns an error if the run has no failure to shrink, or cannot be started.
+pub fn shrink(
     effort: Effort,
     program: &Program,
     options: &Options,
     seed: u64,
-    should_continue: &mut dyn FnMut(&Shrunk) -> bool,
+    mut should_continue: impl FnMut(&Shrunk) -> bool,
 ) -> Result<Shrunk, Error> {
     let (max_work, max_operations) = match effort {
         Effort::Full => (MAX_MESSAGES, usize::MAX),
@@ -318,18 +294,6 @@ pub(crate) fn shrink_with(
     let is_cut_short = search.run(&first).is_err();
     let Search { best: case, failure, runs, .. } = search;
     Ok(Shrunk { case, failure, from: origin(failure), runs, is_cut_short })
-}
-
-/// Like [`shrink`], with a smaller budget, for the summary of a sweep.
-///
-/// Fails as [`shrink`] does.
-pub fn shrink_briefly(
-    program: &Program,
-    options: &Options,
-    seed: u64,
-    mut should_continue: impl FnMut() -> bool,
-) -> Result<Shrunk, Error> {
-    shrink_with(Effort::Brief, program, options, seed, &mut |_| should_continue())
 }
 
 fn not_failing(verdict: Verdict) -> String {

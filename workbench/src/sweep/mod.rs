@@ -31,7 +31,6 @@ use world::workload::Results;
 use world::workload::set::{Outcome, ValuesResults};
 
 pub(crate) use self::nodes::Nodes;
-pub use crate::compat::CutOutcome;
 use crate::options::Options;
 use crate::output::run_info::RunInfo;
 pub use crate::output::seed_outcome::SeedOutcome;

@@ -2,6 +2,7 @@
 //! services.
 
 use std::fmt::Write;
+use std::io::Cursor;
 
 use clap::ValueEnum;
 use proptest::prelude::*;
@@ -130,7 +131,7 @@ proptest! {
         for &workload in WorkloadKind::value_variants() {
             let run = run(workload, &operations);
             let results = run.check(workload);
-            let explanation = results.explain(&nodes(), &run.history, journal.as_bytes()).unwrap();
+            let explanation = results.explain(&nodes(), &run.history, Cursor::new(&journal)).unwrap();
             // Formatting does arithmetic too.
             let words = summary(&results, &[]) + &explanation.in_words(&[]);
             let files = results.to_edn().to_string() + &explanation.to_json().to_string();

@@ -6,7 +6,7 @@ use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
 use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
 use workbench::options::Options;
-use workbench::shrink::{FailureKind, shrink};
+use workbench::shrink::{Effort, FailureKind, shrink};
 use workbench::simulation::{JudgedRun, judge_run};
 use world::checker::Verdict::{Invalid, Unknown, Valid};
 use world::checker::{Availability, Finding};
@@ -70,7 +70,8 @@ fn assert_regression_test<const BUG: u8>(finding: Finding, max_operations: usize
     let flags = "-w lin-kv --node-count 1 --concurrency 2n --time-limit 7 --rate 20";
     let options: Options = flags.parse().unwrap();
     for seed in 1..=5 {
-        let shrunk = shrink(&Program::of::<Store<BUG>>(), &options, seed, |_, _| true).unwrap();
+        let shrunk =
+            shrink(Effort::Full, &Program::of::<Store<BUG>>(), &options, seed, |_| true).unwrap();
         assert_eq!(shrunk.failure, FailureKind::Found(finding));
         assert!(shrunk.case.operations().len() <= max_operations, "{}", shrunk.case.size());
         let (small, seed) = (shrunk.options(&options, seed).unwrap(), shrunk.case.seed);

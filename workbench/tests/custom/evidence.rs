@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 use workbench::custom::{History, Random, Violation, Workload};
 use workbench::options::Options;
-use workbench::shrink::shrink;
+use workbench::shrink::{Effort, shrink};
 use workbench::simulation::judge_run;
 use workbench::{Finding, Simulated, Stage, Verdict};
 
@@ -176,7 +176,7 @@ fn a_scenario_may_give_a_field_that_is_omitted_from_messages() {
 fn shrinking_keeps_the_violation() {
     let (_stage, program) = (stage(), Program::of::<Office>());
     let options: Options = flags("repeats").parse().unwrap();
-    let shrunk = shrink(&program, &options, 1, |_, _| true).unwrap();
+    let shrunk = shrink(Effort::Full, &program, &options, 1, |_| true).unwrap();
     let smallest = shrunk.options(&options, 1).unwrap();
     let printed = judge_run(program, &smallest, shrunk.case.seed).unwrap().printed();
     assert!(printed.contains("was sold twice"), "{printed}");

@@ -71,7 +71,8 @@ fn a_sweep_needs_one_run_that_tested_something_unless_it_has_a_scenario() {
         let mut tally = Tally::default();
         runs.iter()
             .for_each(|options| tally.add(judge_seed(&Program::of::<Counter>(), options, 1)));
-        (tally.exit_status(), tally.summary(|_| String::new()).contains("(vacuous)"))
+        let summary = tally.verdict_rows(runs[0]).to_string() + &tally.closing_rows(runs[0]);
+        (tally.exit_status(), summary.contains("(vacuous)"))
     };
     let [calm, faulty]: [Options; 2] = ["", "--nemesis partition"].map(|faults| {
         format!("-w needs-faults --node-count 5 --time-limit 3 {faults}").parse().unwrap()

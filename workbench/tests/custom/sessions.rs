@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 use workbench::custom::{Client, History, Random, Violation, Workload};
 use workbench::options::Options;
-use workbench::shrink::shrink;
+use workbench::shrink::{Effort, shrink};
 use workbench::{Stage, Verdict};
 
 #[derive(Serialize, Deserialize)]
@@ -119,7 +119,8 @@ fn a_server_that_waits_for_the_sessions_writes_is_valid() {
 fn a_stale_read_shrinks_to_two_nodes_that_the_requests_still_name() {
     drop(Stage::with_flags("", "").with_workload::<Sessions>());
     let options: Options = FLAGS.parse().unwrap();
-    let shrunk = shrink(&Program::of::<Server<false>>(), &options, 1, |_, _| true).unwrap();
+    let shrunk =
+        shrink(Effort::Full, &Program::of::<Server<false>>(), &options, 1, |_| true).unwrap();
     let scenario = shrunk.case.options.render_scenario(&shrunk.case.scenario, 1);
     assert_eq!(shrunk.case.size(), "2 operations and 2 nodes", "{scenario}");
     assert!(

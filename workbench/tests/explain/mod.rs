@@ -8,6 +8,8 @@ mod simulated;
 mod transactions;
 mod truth;
 
+use std::io::Cursor;
+
 use common::Handler;
 use runner::cluster::tasks::Program;
 use workbench::options::Options;
@@ -24,7 +26,7 @@ fn simulate<H: Handler>(flags: &str, seed: u64) -> (JudgedRun, Explanation) {
     let run = judge_run(Program::of::<H>(), &options, seed).unwrap();
     let journal = run.journal.as_bytes();
     let history = &run.recording.history;
-    let explanation = run.results.explain(&run.info.nodes, history, journal).unwrap();
+    let explanation = run.results.explain(&run.info.nodes, history, Cursor::new(journal)).unwrap();
     (run, explanation)
 }
 

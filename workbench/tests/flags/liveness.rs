@@ -8,7 +8,7 @@ use known_bad::registers::KeysInMemory;
 use known_bad::transactions::one_node::{OneNode, Serial};
 use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
-use workbench::shrink::{FailureKind, Shrunk, shrink};
+use workbench::shrink::{Effort, FailureKind, Shrunk, shrink};
 use world::checker::{Finding, Verdict};
 use world::plan::liveness::LivenessCheck;
 use world::record::liveness::probes;
@@ -24,7 +24,7 @@ const CHURN: &str =
     "-w unique-ids --node-count 5 --nemesis partition,kill --liveness 5 --churn --draw";
 
 fn shrunk<H: Handler>(seed: u64) -> Shrunk {
-    shrink(&Program::of::<H>(), &CHURN.parse().unwrap(), seed, |_, _| true).unwrap()
+    shrink(Effort::Full, &Program::of::<H>(), &CHURN.parse().unwrap(), seed, |_| true).unwrap()
 }
 
 #[test]
@@ -195,7 +195,7 @@ fn the_node_that_the_check_isolates_gets_no_later_request_in_the_smallest_run() 
     let isolates_n0 =
         |seed: &u64| LivenessCheck::new(3, Duration::ZERO, *seed).majority() == [1, 2];
     let seed = (1..).find(isolates_n0).unwrap();
-    let case = shrink(&program, &options, seed, |_, _| true).unwrap().case;
+    let case = shrink(Effort::Full, &program, &options, seed, |_| true).unwrap().case;
     assert_eq!(case.size(), "2 operations, 3 nodes and 1 partition");
     assert!(case.operations()[0].at < case.spans()[0][0].at, "{:?}", case.scenario);
 }
@@ -207,9 +207,10 @@ fn shrinking_failed_operations_keeps_the_restart_of_a_killed_node() {
     let seed = (1..20)
         .find(|seed| run::<NeedsAll>(flags, *seed).results.verdict == Verdict::Invalid)
         .unwrap();
-    let case = shrink(&Program::of::<NeedsAll>(), &flags.parse().unwrap(), seed, |_, _| true)
-        .unwrap()
-        .case;
+    let case =
+        shrink(Effort::Full, &Program::of::<NeedsAll>(), &flags.parse().unwrap(), seed, |_| true)
+            .unwrap()
+            .case;
     let scenario = case.options.render_scenario(&case.scenario, case.seed);
     assert!(scenario.contains("kill = ") && scenario.contains("start = "), "{scenario}");
 }

@@ -6,7 +6,7 @@ use common::{Error, ErrorCode, Handler, Node, Result};
 use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
 use workbench::output::summary::summary;
-use workbench::shrink::shrink;
+use workbench::shrink::{Effort, shrink};
 use world::checker::Verdict;
 use world::record::liveness::probes;
 
@@ -108,7 +108,8 @@ fn after_a_membership_change_the_explanation_says_that_only_the_members_were_run
 #[test]
 fn the_smallest_scenario_keeps_the_check() {
     let program = Program::of::<FirstNodes<2>>();
-    let case = shrink(&program, &FLAGS.parse().unwrap(), seed(), |_, _| true).unwrap().case;
+    let case =
+        shrink(Effort::Full, &program, &FLAGS.parse().unwrap(), seed(), |_| true).unwrap().case;
     let scenario = case.options.render_scenario(&case.scenario, case.seed);
     assert_eq!(findings(&run_scenario::<FirstNodes<2>>(&scenario))[0], "no-progress");
     assert_eq!(run_scenario::<FirstNodes<3>>(&scenario).results.verdict, Verdict::Valid);

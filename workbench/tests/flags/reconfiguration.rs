@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use workbench::lab::{Experiment, LabRun};
 use workbench::options::Options;
-use workbench::shrink::{shrink, story};
+use workbench::shrink::{Effort, shrink, story};
 use workbench::simulation::JudgedRun;
 use workbench::sweep::judge_seed;
 use world::checker::Verdict;
@@ -149,7 +149,8 @@ fn an_acknowledgement_without_a_change_shrinks_to_one_reconfiguration() {
         "-w unique-ids --node-count 9 --initial-members 3 --liveness 2 --nemesis partition,kill"
             .parse()
             .unwrap();
-    let shrunk = shrink(&Program::of::<Reconfigured<false>>(), &options, 2, |_, _| true).unwrap();
+    let shrunk =
+        shrink(Effort::Full, &Program::of::<Reconfigured<false>>(), &options, 2, |_| true).unwrap();
     assert_eq!(shrunk.case.size(), "3 nodes, 1 reconfiguration and a liveness check");
 }
 

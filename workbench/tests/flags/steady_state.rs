@@ -10,7 +10,7 @@ use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
 use workbench::options::Options;
 use workbench::report::message_window::{MessageWindow, Window};
-use workbench::shrink::{shrink, story};
+use workbench::shrink::{Effort, shrink, story};
 use workbench::simulation::{JudgedRun, judge_run};
 use world::checker::Verdict;
 use world::record::steady_state::{DiskSizes, DowntimeWindow, Measurement};
@@ -42,8 +42,9 @@ fn row(run: &JudgedRun, label: &str) -> String {
 /// The scenario of the smallest run, after checking that it fails with `finding` and that a correct server passes it.
 #[track_caller]
 fn smallest<H: Handler>(flags: &str, seed: u64, finding: &str) -> String {
-    let case =
-        shrink(&Program::of::<H>(), &flags.parse().unwrap(), seed, |_, _| true).unwrap().case;
+    let case = shrink(Effort::Full, &Program::of::<H>(), &flags.parse().unwrap(), seed, |_| true)
+        .unwrap()
+        .case;
     let scenario = case.options.render_scenario(&case.scenario, case.seed);
     assert_eq!(findings(&run_scenario::<H>(&scenario))[0], finding, "{scenario}");
     assert_eq!(
@@ -308,7 +309,9 @@ fn a_violation_during_the_downtime_check_shrinks_to_ordinary_steps() {
         "-w txn-list-append --node-count 3 --time-limit 1 --liveness 3 --max-downtime 400 --strict";
     let finding = findings(&run::<FailsLate>(flags, 1))[0];
     let case =
-        shrink(&Program::of::<FailsLate>(), &flags.parse().unwrap(), 1, |_, _| true).unwrap().case;
+        shrink(Effort::Full, &Program::of::<FailsLate>(), &flags.parse().unwrap(), 1, |_| true)
+            .unwrap()
+            .case;
     let scenario = case.options.render_scenario(&case.scenario, case.seed);
     assert_eq!(findings(&run_scenario::<FailsLate>(&scenario))[0], finding);
     assert!(!scenario.contains("liveness") && case.operations().len() <= 4, "{scenario}");

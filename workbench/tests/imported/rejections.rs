@@ -46,8 +46,16 @@ fn a_malformed_history_is_rejected_with_its_line() {
 }
 
 #[test]
+fn a_history_with_a_byte_order_mark_gets_its_verdict() {
+    let stale = "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 2\n";
+    for history in crate::support::with_byte_order_marks(stale) {
+        assert_check(history, "", 1, "not linearizable");
+    }
+}
+
+#[test]
 fn a_file_that_is_not_a_history_is_rejected_with_the_cause() {
-    assert_check(b"\xff\xfe{\0", "", 254, "UTF-16");
+    assert_check(b"0 :invoke :write gr\xf6\xdfe", "", 254, "line 1 is not valid UTF-8");
     assert_check(b"\x28\xb5\x2f\xfd", "", 254, "compressed with zstd");
     let (status, output) = check_with("", "histroy.edn");
     assert!(status == 254 && output.contains("histroy.edn does not exist"), "{output}");

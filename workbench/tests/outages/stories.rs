@@ -8,8 +8,8 @@ use runner::cluster::tasks::Program;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 use workbench::options::Options;
-use workbench::output::tally::Tally;
-use workbench::shrink::{Shrunk, shrink};
+use workbench::output::rows::Rows;
+use workbench::shrink::{Effort, Shrunk, shrink};
 use workbench::simulation::{JudgedRun, judge_run, simulate_run};
 use workbench::sweep::judge_seed;
 use world::record::journal::Journal;
@@ -80,7 +80,7 @@ impl<const BUG: u8> Handler for Counter<BUG> {
 fn smallest(program: &Program, flags: &str) -> (Shrunk, JudgedRun) {
     let options: Options = flags.parse().unwrap();
     let seed = (1..=50).find(|seed| !judge_seed(program, &options, *seed).is_valid()).unwrap();
-    let shrunk = shrink(program, &options, seed, |_, _| true).unwrap();
+    let shrunk = shrink(Effort::Full, program, &options, seed, |_| true).unwrap();
     let small = shrunk.options(&options, seed).unwrap();
     let run = judge_run(program.clone(), &small, shrunk.case.seed).unwrap();
     (shrunk, run)
@@ -90,7 +90,7 @@ fn smallest(program: &Program, flags: &str) -> (Shrunk, JudgedRun) {
 fn a_node_without_a_disk_reads_differently_from_one_that_saves_late() {
     let shown = |program: Program| {
         let (shrunk, run) = smallest(&program, IDS);
-        (story_of(&run), shrunk.summed_up(&run).unwrap().why.unwrap().lines.pop().unwrap())
+        (story_of(&run), shrunk.summarize(&run.finished()).why.unwrap().lines.pop().unwrap())
     };
     let (story, reason) = shown(Program::of::<Counter<NO_DISK>>());
     assert!(story.ends_with("and no node uses its disk\n"), "{story}");
@@ -105,12 +105,11 @@ fn a_node_without_a_disk_reads_differently_from_one_that_saves_late() {
 fn a_sweep_prints_the_reason_for_its_smallest_run_under_a_heading() {
     let program = server("ids::COUNTS_IN_MEMORY");
     let (shrunk, run) = smallest(&program, IDS);
-    let (mut tally, options) = (Tally::default(), IDS.parse().unwrap());
-    (1..=3).for_each(|seed| tally.add(judge_seed(&program, &options, seed)));
-    let smallest = shrunk.summed_up(&run).unwrap();
+    let smallest = shrunk.summarize(&run.finished());
     let heading = smallest.why.clone().unwrap().heading;
-    tally.add_smallest(smallest);
-    assert!(tally.summary(|_| String::new()).contains(&heading));
+    let mut rows = Rows::default();
+    smallest.add_to(&mut rows, None);
+    assert!(rows.to_string().contains(&heading));
 }
 
 #[test]
@@ -221,7 +220,7 @@ fn a_sweep_says_that_a_failed_node_loaded_a_torn_write_and_one_kill_is_enough() 
             reason.contains("loaded a write that a kill tore before it was synced"),
             "{reason}"
         );
-        let shrunk = shrink(&program, &options, outcome.seed, |_, _| true).unwrap();
+        let shrunk = shrink(Effort::Full, &program, &options, outcome.seed, |_| true).unwrap();
         assert!(shrunk.case.size().ends_with(", 1 node and 1 kill"), "{}", shrunk.case.size());
     }
 }
@@ -256,7 +255,7 @@ fn a_bug_that_needs_many_operations_shrinks_to_one_node_and_one_kill_and_is_abri
     let (shrunk, run) = smallest(&Program::of::<Counter<SKIPS_AHEAD>>(), flags);
     assert_eq!(shrunk.case.size(), format!("{} operations, 1 node and 1 kill", SKIPPED + 2));
     assert!(!shrunk.is_cut_short);
-    let printed = shrunk.in_words(0.0, Some(&run));
+    let printed = shrunk.describe(&shrunk.effort(0.0), Some(&run.finished()));
     assert!(printed.lines().count() < 70, "{printed}");
     for needed in ["n0 is killed", "n0 loads 0", "kill = \"n0\"", "abridged from store/latest"] {
         assert!(printed.contains(needed), "{printed}");

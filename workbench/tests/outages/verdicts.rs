@@ -8,13 +8,14 @@ use runner::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::report::diagram::{busiest_window, diagram};
 use workbench::report::plots::plots;
-use workbench::report::traffic::Traffic;
-use workbench::shrink::shrink;
+use workbench::report::violation::FirstViolation;
+use workbench::shrink::{Effort, shrink};
 use workbench::simulation::judge_run;
 use workbench::sweep::judge_seed;
 use workbench::{Stage, Verdict};
 
 use super::{run, server};
+use crate::support::traffic_of;
 
 /// The options of a short run for the server `name`, with `flags` added.
 fn options(name: &str, flags: &str) -> Options {
@@ -151,7 +152,7 @@ fn shrinking_removes_unneeded_faults() {
     let name = "ids::COUNTS_IN_MEMORY";
     let options = options(name, "--rate 10 --node-count 3 --nemesis partition,kill,pause");
     let seed = (1..20).find(|seed| !judge_seed(&server(name), &options, *seed).is_valid()).unwrap();
-    let shrunk = shrink(&server(name), &options, seed, |_, _| true).unwrap();
+    let shrunk = shrink(Effort::Full, &server(name), &options, seed, |_| true).unwrap();
     assert!(shrunk.from.contains("pause") && shrunk.from.contains("partition"), "{}", shrunk.from);
     assert_eq!(shrunk.case.size(), "2 operations, 1 node and 1 kill");
 }
@@ -180,14 +181,16 @@ fn pictures_show_the_kill_that_lost_a_value() {
         server("values::KEEPS_ALL_IN_MEMORY"),
         include_str!("../known_bad/outages/all-down.toml"),
     );
-    let (window, subject) = busiest_window(&run.whole_window(), &run.explanation());
+    let violation = FirstViolation::explained(&run.info, &run.explanation());
+    let (window, subject) =
+        busiest_window(&run.whole_window(), &run.explanation(), violation.as_ref());
     let svg = diagram(&run.window(window).about(subject), &[]);
     for words in
         ["<title>n0 was killed at 0.900 s and restarted at 1.000 s", "its receiver is down"]
     {
         assert!(svg.contains(words), "{words}");
     }
-    let traffic = Traffic::read(&run.info, run.journal.as_bytes()).unwrap();
+    let traffic = traffic_of(&run);
     assert!(plots(&run.info, &[], &traffic).unwrap()[0].svg.contains("nodes down"));
 }
 

@@ -7,8 +7,9 @@ use common::{Handler, Node, Result};
 use runner::cluster::tasks::Program;
 use workbench::report::operations::operations;
 use workbench::report::plots::{Plot, plots};
-use workbench::report::traffic::Traffic;
 use workbench::simulation::{JudgedRun, judge_run};
+
+use crate::support::traffic_of;
 
 /// A server whose reads take 5 ms.
 struct SlowReads(Server);
@@ -36,7 +37,7 @@ fn simulated<H: Handler>(flags: &str) -> JudgedRun {
 
 fn drawn(run: &JudgedRun) -> Vec<Plot> {
     let operations = operations(&run.recording.history, &run.info.nodes);
-    let traffic = Traffic::read(&run.info, run.journal.as_bytes()).unwrap();
+    let traffic = traffic_of(&run);
     plots(&run.info, &operations, &traffic).unwrap()
 }
 
@@ -97,7 +98,7 @@ fn the_time_axis_ends_with_the_run_and_titles_do_not_overlap_numbers() {
 fn propagation_read_from_the_journal_equals_that_of_the_run() {
     let run =
         simulated::<Server>("--time-limit 10 --rate 5 --nemesis partition --loss 0.1 --latency 20");
-    let traffic = Traffic::read(&run.info, run.journal.as_bytes()).unwrap();
+    let traffic = traffic_of(&run);
     let (read, live) = (&traffic.propagation, &run.recording.propagation);
     assert!(live.values() > 10);
     assert_eq!(read.values(), live.values());

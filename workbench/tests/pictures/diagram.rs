@@ -1,6 +1,7 @@
 //! Space-time diagrams, most of them of broadcast-3b, which forwards each value once and never retries.
 
 use std::fs;
+use std::io::Cursor;
 
 use broadcast_3b::Server;
 use clap::Parser;
@@ -11,6 +12,7 @@ use workbench::command::diagram::DiagramArguments;
 use workbench::options::Options;
 use workbench::report::diagram::{MAX_MESSAGES, busiest_window, diagram};
 use workbench::report::message_window::{Message, MessageWindow, Window};
+use workbench::report::violation::FirstViolation;
 use workbench::simulation::{JudgedRun, judge_run};
 use world::error::Error;
 use world::history_files::write_json;
@@ -31,15 +33,16 @@ fn whole(run: &JudgedRun) -> MessageWindow {
 
 /// The most informative window.
 fn busiest(run: &JudgedRun) -> MessageWindow {
-    run.window(busiest_window(&whole(run), &Explanation::default()).0)
+    run.window(busiest_window(&whole(run), &Explanation::default(), None).0)
 }
 
 /// The diagram of the first explained violation.
 fn explained(run: &JudgedRun) -> (Explanation, String) {
     let JudgedRun { info, recording, results, journal } = run;
     let history = &recording.history;
-    let explanation = results.explain(&info.nodes, history, journal.as_bytes()).unwrap();
-    let (window, subject) = busiest_window(&whole(run), &explanation);
+    let explanation = results.explain(&info.nodes, history, Cursor::new(journal)).unwrap();
+    let violation = FirstViolation::explained(info, &explanation);
+    let (window, subject) = busiest_window(&whole(run), &explanation, violation.as_ref());
     (explanation, diagram(&run.window(window).about(subject), &[]))
 }
 

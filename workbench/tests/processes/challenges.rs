@@ -6,7 +6,8 @@ use std::process::Stdio;
 
 use serde_json::json;
 use tempfile::TempDir;
-use workbench::challenge::{read_challenges, read_flags};
+use workbench_make::Workspace;
+use workbench_make::workspace::FlagsFor;
 
 use crate::command;
 use crate::harness::{Launcher, RUN_AS_NODE, this_program};
@@ -242,7 +243,9 @@ fn the_list_has_every_challenge_and_fits_a_terminal() {
     assert_eq!(status, Some(0), "{text}");
     let rows: Vec<Vec<&str>> = text.lines().map(|line| line.split_whitespace().collect()).collect();
     assert!(rows.contains(&vec!["broadcast-3c", "broadcast", "5", "10", "0", "ms", "partition"]));
-    for challenge in read_challenges(clone()).unwrap().iter().filter(|one| one.is_listed()) {
+    for challenge in
+        Workspace::read(clone()).unwrap().challenges().unwrap().iter().filter(|one| one.is_listed())
+    {
         let start = [challenge.name.as_str(), challenge.workload()];
         let Some(row) = text.lines().zip(&rows).find(|(_, row)| row.starts_with(&start)) else {
             panic!("{start:?} is not in:\n{text}");
@@ -263,7 +266,10 @@ fn a_challenge_is_shown_with_its_flags_and_targets() {
         assert!(text.contains(&format!("\nTargets:  {targets}\n")), "{text}");
         let shown = text.split_whitespace().skip(1).take_while(|word| *word != "Targets:");
         let shown: Vec<String> = shown.map(str::to_owned).collect();
-        let of_make = read_flags(clone(), name, false).unwrap();
+        let of_make = Workspace::read(clone())
+            .unwrap()
+            .flags(name, FlagsFor::Workbench { draws: false })
+            .unwrap();
         assert!(shown.len() >= 6 && of_make.starts_with(&shown), "{text}");
     }
 }

@@ -82,8 +82,12 @@ fn stages_are_created_and_removed_where_there_are_challenges() {
     }
     for (arguments, last) in [("new mine --from a --workload b", "mine"), ("remove mine", "b")] {
         let output = command::workbench().args(arguments.split(' ')).current_dir(&folder).output();
-        let challenge =
-            workbench::challenge::read_challenges(folder.path()).unwrap().pop().unwrap();
+        let challenge = workbench_make::Workspace::read(folder.path())
+            .unwrap()
+            .challenges()
+            .unwrap()
+            .pop()
+            .unwrap();
         assert_eq!((&*challenge.name, challenge.workload()), (last, "kafka"), "{output:?}");
     }
 }

@@ -57,7 +57,7 @@ fn a_run_with_a_truncated_file_gets_no_new_verdict() {
             |text| without_lines(text, 2).trim_end_matches(",\n").to_owned() + "]\n",
             "it has only 1 of 3 operations",
         ),
-        ("history.json", |_| String::new(), "it is empty"),
+        ("history.json", |_| String::new(), "it ends in the middle of a value"),
         ("journal.jsonl", half, "it ends in the middle of a string"),
         ("journal.jsonl", |text| without_lines(text, 1), "it has only 14 of 15 messages"),
         ("journal.jsonl", |_| String::new(), "it has only 0 of 15 messages"),
@@ -84,9 +84,9 @@ fn a_sweep_that_lost_runs_gets_no_new_page() {
 #[test]
 fn a_mistake_is_named_with_its_line() {
     for (name, right, wrong, said) in [
-        ("run.json", "{\n", "{\n  // mine\n", "line 2: there are no comments in JSON"),
+        ("run.json", "{\n", "{\n  // mine\n", "line 2: key must be a string"),
         ("run.json", "\"seed\": 3", "\"seed\": three", "line 5: expected a value"),
-        ("run.json", "\"seed\": 3,", "\"sead\": 3,", "line 65: missing field `seed`"),
+        ("run.json", "\"seed\": 3,", "\"sead\": 3,", "missing field `seed`"),
         ("history.json", "}]\n", "},]\n", "line 10: trailing comma"),
         ("history.json", "\"f\":\"read\"", "\"f\":\"raed\"", "line 7: no event of a history: "),
         ("journal.jsonl", "{\"id\":3", "{\"id\":three", "line 4: expected a value"),
@@ -102,6 +102,23 @@ fn a_mistake_is_named_with_its_line() {
             text.replacen(right, wrong, 1)
         });
         assert!(words.starts_with(said), "{name}: {words}");
+    }
+}
+
+#[test]
+fn a_newer_format_is_rejected_with_the_advice_to_upgrade() {
+    for (folder, name, command) in [(RUN, "run.json", "check"), (SWEEP, "sweep.json", "report")] {
+        let store = store("d4d4841");
+        let folder = store.path().join(folder);
+        let text = fs::read_to_string(folder.join(name)).unwrap();
+        fs::write(folder.join(name), text.replacen('{', r#"{"format": 3,"#, 1)).unwrap();
+        let before = files(&folder);
+        let (status, words) = workbench(command, &folder);
+        assert!(
+            status == 254 && words.contains("has format 3") && words.contains("Upgrade"),
+            "{words}"
+        );
+        assert!(files(&folder) == before, "{command} changed a file");
     }
 }
 

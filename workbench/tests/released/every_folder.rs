@@ -92,6 +92,15 @@ fn every_run_keeps_its_verdict_its_findings_and_its_faults() {
 }
 
 #[test]
+fn an_old_run_gains_the_format_number_and_its_race() {
+    let store = super::store("c7f72ba9");
+    let folder = store.path().join("broadcast/20270101T084513.477Z");
+    assert_eq!(workbench("check", &folder).0, 0);
+    let run = json(folder.join("run.json"));
+    assert_eq!((&run["format"], &run["race"]), (&2.into(), &"quiet-partition".into()));
+}
+
+#[test]
 fn every_sweep_keeps_its_verdict_and_its_runs() {
     let root = tempfile::tempdir().unwrap();
     copy(&released("stores"), root.path());

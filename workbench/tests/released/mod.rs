@@ -3,11 +3,8 @@
 //! Each folder in `stores` is named after the commit that wrote it. Pages, pictures and traces are omitted. Most messages
 //! were removed from the broadcasts of b6e8ecf and 21b685c, and some operations from b6e8ecf. Their counts were adjusted.
 
-mod auto_traits;
 mod damaged;
-mod earlier_stages;
 mod every_folder;
-mod names;
 mod other_forms;
 mod plan_source;
 mod seeds;

@@ -1,10 +1,11 @@
-//! Stored files that another program has reformatted give the same verdict, or a helpful error.
+//! Stored files that another program has reformatted give the same verdict.
 
 use std::fs;
 
 use serde_json::Value as Json;
 
 use super::{store, workbench};
+use crate::support::with_byte_order_marks;
 
 const RUNS: [&str; 2] = ["broadcast/20261222T124018.184Z", "txn-list-append/20261222T123934.137Z"];
 
@@ -30,7 +31,7 @@ fn spaced(text: &str) -> String {
 }
 
 /// The exit status of `workbench check` and what it says, without the path of the store.
-fn check(run: &str, name: &str, save: impl Fn(&str) -> String) -> (i32, String) {
+fn check<T: AsRef<[u8]>>(run: &str, name: &str, save: impl Fn(&str) -> T) -> (i32, String) {
     let store = store("d4d4841");
     let folder = store.path().join(run);
     let path = folder.join(name);
@@ -48,7 +49,6 @@ fn a_file_saved_by_another_program_gives_the_same_verdict() {
                 ("formatted", formatted as fn(&str) -> String),
                 ("compact", compact),
                 ("spaced", spaced),
-                ("byte-order mark", |text| format!("\u{feff}{text}")),
                 ("Windows", |text| format!("\u{feff}{}", text.replace('\n', "\r\n"))),
                 ("blank lines", |text| format!("\n{}\n\n", text.replace('\n', "\n \n"))),
                 ("no last line end", |text| text.trim_end().to_owned()),
@@ -60,24 +60,12 @@ fn a_file_saved_by_another_program_gives_the_same_verdict() {
 }
 
 #[test]
-fn another_encoding_is_named_with_the_command_that_converts_it() {
-    let utf_16: Vec<u8> = "\u{feff}{}".encode_utf16().flat_map(u16::to_le_bytes).collect();
-    for (bytes, words) in [
-        (
-            &utf_16[..],
-            "it is in UTF-16: save it in UTF-8, or convert it with `iconv -f UTF-16LE -t UTF-8`\n",
-        ),
-        (
-            b"{\n\"introduction\": \"gr\xf6\xdfe\"}",
-            "line 2 is not in UTF-8: save it in UTF-8, or convert it with `iconv -f CP1252 -t UTF-8`\n",
-        ),
-    ] {
-        for name in ["run.json", "journal.jsonl"] {
-            let store = store("d4d4841");
-            let folder = store.path().join(RUNS[0]);
-            fs::write(folder.join(name), bytes).unwrap();
-            let (status, said) = workbench("check", &folder);
-            assert!(status == 255 && said.ends_with(words), "{name}: {said}");
+fn a_file_with_a_byte_order_mark_gives_the_same_verdict() {
+    let expected = check(RUNS[0], "run.json", str::to_owned);
+    for name in ["run.json", "history.json", "journal.jsonl"] {
+        for encoding in 0..3 {
+            let save = |text: &str| with_byte_order_marks(text)[encoding].clone();
+            assert_eq!(check(RUNS[0], name, save), expected, "{name}, encoding {encoding}");
         }
     }
 }

@@ -1,8 +1,8 @@
 //! Tests that each seed still produces the same run, because users keep seeds in tests and notes.
 
 use workbench::options::Options;
-use workbench::output::history::{write_json, write_text};
 use workbench::simulation::{JudgedRun, judge_run};
+use world::history_files::{write_json, write_text};
 
 use crate::explain::chance;
 

@@ -3,7 +3,7 @@
 use runner::cluster::tasks::Program;
 use workbench::lab::Experiment;
 use workbench::options::Options;
-use workbench::shrink::shrink;
+use workbench::shrink::{Effort, shrink};
 use workbench::simulation::JudgedRun;
 use world::plan::scenario::ScenarioFile;
 use world::time::Time;
@@ -87,7 +87,8 @@ fn shrinking_keeps_only_the_hold_that_matters() {
           { at = 2, node = "n1", op = "generate" },
         ]"#;
     let shrunk =
-        shrink(&Program::of::<NeedsAll>(), &options(text).unwrap(), 1, |_, _| true).unwrap();
+        shrink(Effort::Full, &Program::of::<NeedsAll>(), &options(text).unwrap(), 1, |_| true)
+            .unwrap();
     assert_eq!(shrunk.case.size(), "1 operation, 2 nodes and 1 hold");
 }
 

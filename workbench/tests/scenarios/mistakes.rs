@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use crate::support::with_byte_order_marks;
 use workbench::options::Options;
 use world::plan::scenario::ScenarioFile;
 
@@ -97,30 +98,16 @@ fn a_flag_with_an_invalid_value_is_rejected() {
 }
 
 #[test]
-fn lookalike_characters_are_named_in_the_error() {
-    for (line, what) in [
-        (
-            "node-count =\u{a0}2",
-            "a no-break space here, as in text copied from a web page. Type a space",
-        ),
-        (
-            "topology =\u{a0}\"line\"",
-            "a no-break space here, as in text copied from a web page. Type a space",
-        ),
-        (
-            "node\u{2013}count = 2",
-            "a typographic dash here, as in text copied from a web page. Type -",
-        ),
-        ("nodes = [“n0”]", "a typographic quote here, as in text copied from a web page. Type \""),
-    ] {
+fn an_error_shows_a_character_that_only_looks_like_ascii() {
+    for (line, character) in
+        [("node-count =\u{a0}2", '\u{a0}'), ("node–count = 2", '–'), ("nodes = [“n0”]", '“')]
+    {
         let said = mistake(&format!("workload = \"echo\"  # “echo” – what else?\n{line}\n"));
-        let start = format!("cut.toml, line 2: this is not valid TOML: there is {what} instead\n");
-        assert!(said.starts_with(&start), "{said}");
+        assert!(said.starts_with("cut.toml, line 2: this is not valid TOML: "), "{said}");
+        assert!(said.contains(&format!("`{character}` is not an ASCII character")), "{said}");
     }
     let other = mistake("workload = \"echo\"  # “echo”\nnode-count = two");
-    assert!(!other.contains("typographic"), "it stands in a comment: {other}");
-    let fenced = mistake("```toml\nworkload = \"echo\"\n```\n");
-    assert!(fenced.contains("line 1: this is not valid TOML: this line is a Markdown"), "{fenced}");
+    assert!(!other.contains("ASCII"), "it is in a comment: {other}");
 }
 
 #[test]
@@ -137,13 +124,25 @@ fn a_comma_between_the_nodes_of_a_side_is_named_as_the_mistake() {
 }
 
 #[test]
-fn a_byte_order_mark_is_ignored() {
+fn a_scenario_with_a_byte_order_mark_equals_the_plain_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("cut.toml");
+    let opened = |content: &[u8]| {
+        std::fs::write(&path, content).unwrap();
+        ScenarioFile::open(&path).unwrap()
+    };
+    let text = "workload = \"echo\"\n# größe";
+    for content in with_byte_order_marks(text) {
+        assert_eq!(opened(&content), opened(text.as_bytes()));
+    }
+
+    // `include_str!` keeps the mark.
     let file = ScenarioFile::new("cut.toml", "\u{feff}workload = \"echo\"");
     assert_eq!(Options::of_scenario(file).unwrap().workload.name(), "echo");
 }
 
 #[test]
-fn huge_binary_and_wrongly_encoded_files_are_rejected() {
+fn huge_and_wrongly_encoded_files_are_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let opened = |name: &str, content: &[u8]| {
         let path = folder.path().join(name);
@@ -152,26 +151,8 @@ fn huge_binary_and_wrongly_encoded_files_are_rejected() {
     };
     let large = vec![b'#'; 20_000_000];
     assert!(opened("large", &large).contains("is larger than 16 MB, the limit for a scenario"));
-    assert!(
-        opened("binary", b"\x7fELF\xff\xfe").ends_with("is not a text file: is it a scenario?")
-    );
-    let text = "workload = \"echo\"\n# größe";
-    let utf_16 = |to_bytes: fn(u16) -> [u8; 2]| -> Vec<u8> {
-        "\u{feff}".encode_utf16().chain(text.encode_utf16()).flat_map(to_bytes).collect()
-    };
-    let (little, big) = (utf_16(u16::to_le_bytes), utf_16(u16::to_be_bytes));
-    let latin_1: Vec<u8> = text.chars().map(|character| character as u8).collect();
-    for (content, what, from) in [
-        (&little[..], "is in UTF-16", "UTF-16LE"),
-        (&little[2..], "is in UTF-16", "UTF-16LE"),
-        (&big, "is in UTF-16", "UTF-16BE"),
-        (&big[2..], "is in UTF-16", "UTF-16BE"),
-        (&latin_1, "is not UTF-8 (line 2 looks like Latin-1 or Windows-1252)", "CP1252"),
-    ] {
-        let words =
-            format!("{what}: save it in UTF-8, or convert it with `iconv -f {from} -t UTF-8`");
-        assert!(opened("encoded", content).ends_with(&words), "{}", opened("encoded", content));
-    }
+    let latin_1 = opened("latin-1", b"workload = 'echo'\n# gr\xf6\xdfe");
+    assert!(latin_1.ends_with("latin-1: line 2 is not valid UTF-8: save the file as UTF-8 text"));
     let missing = ScenarioFile::open(&folder.path().join("missing")).unwrap_err();
     assert!(missing.to_string().starts_with("could not read the scenario "), "{missing}");
     assert!(ScenarioFile::open(folder.path()).is_err());

@@ -6,7 +6,7 @@ use common::{Handler, Node, Result};
 use runner::cluster::tasks::Program;
 use serde_json::{Value, json};
 use tokio::time::sleep;
-use workbench::shrink::{Shrunk, shrink};
+use workbench::shrink::{Effort, shrink};
 use workbench::simulation::judge_run;
 
 use super::ids::ask;
@@ -52,9 +52,9 @@ fn summary_and_story(program: Program) -> (String, String) {
         { at = 2.1, kill = 'n1' },
         { at = 3, node = 'n2', op = 'txn', value = [['r', 7], ['r', 8]] }]";
     let options = scenario_options(scenario);
-    let unshrunk = shrink(&program, &options, 1, |_, _| false).unwrap();
+    let unshrunk = shrink(Effort::Full, &program, &options, 1, |_| false).unwrap();
     let run = judge_run(program, &options, 1).unwrap();
-    let smallest = Shrunk { is_cut_short: false, ..unshrunk }.summed_up(&run).unwrap();
+    let smallest = unshrunk.summarize(&run.finished());
     (smallest.why.unwrap().lines.join("\n"), story_of(&run))
 }
 

@@ -19,7 +19,7 @@ pub fn trace_of(run: &JudgedRun) -> String {
 
 fn window(run: &JudgedRun) -> Window {
     let message_window = run.window(Window { from: Time::ZERO, to: run.info.end });
-    busiest_window(&message_window, &Explanation::default()).0
+    busiest_window(&message_window, &Explanation::default(), None).0
 }
 
 #[test]

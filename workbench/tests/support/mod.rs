@@ -5,6 +5,7 @@ pub mod servers;
 use common::Handler;
 use runner::cluster::tasks::Program;
 use workbench::options::Options;
+use workbench::report::traffic::Traffic;
 use workbench::shrink::story;
 use workbench::simulation::{JudgedRun, judge_run};
 use world::error::Error;
@@ -28,6 +29,19 @@ pub fn run_scenario<H: Handler>(text: &str) -> JudgedRun {
 
 pub fn story_of(run: &JudgedRun) -> String {
     story(&run.whole_window(), &run.recording.history)
+}
+
+pub fn traffic_of(run: &JudgedRun) -> Traffic {
+    let mut traffic = Traffic::new(&run.info);
+    run.finished().messages(|message| traffic.count(message)).unwrap();
+    traffic
+}
+
+/// The text as Windows programs save it: in UTF-8, and in both kinds of UTF-16.
+pub fn with_byte_order_marks(text: &str) -> [Vec<u8>; 3] {
+    let text = format!("\u{feff}{text}");
+    let utf_16 = |to_bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(to_bytes).collect();
+    [text.clone().into_bytes(), utf_16(u16::to_le_bytes), utf_16(u16::to_be_bytes)]
 }
 
 /// The text on one line, so that a test doesn't depend on where it was wrapped.

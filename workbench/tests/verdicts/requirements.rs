@@ -40,8 +40,9 @@ use known_bad::unavailable::RejectsEverything;
 use runner::cluster::tasks::Program;
 use serde_json::json;
 use workbench::Stage;
-use workbench::challenge::{Challenge, read_challenges};
+use workbench::challenge::Challenge;
 use workbench::options::Options;
+use workbench_make::Workspace;
 use world::checker::Verdict;
 use world::workload::Results;
 
@@ -433,7 +434,7 @@ fn requirements_section(challenge: &str) -> Option<Vec<String>> {
 #[test]
 fn every_requirement_on_a_page_has_a_node_that_violates_it() {
     let mut all = all();
-    for Challenge { name, .. } in read_challenges(&root()).unwrap() {
+    for Challenge { name, .. } in Workspace::read(&root()).unwrap().challenges().unwrap() {
         let Some(lines) = requirements_section(&name) else { continue };
         let rows: Vec<Requirement> = all.extract_if(.., |row| row.challenge == name).collect();
         assert!(!rows.is_empty(), "nobody breaks anything that {name} asks");
@@ -461,7 +462,7 @@ fn a_sweep_at_the_full_rate_finds_each_violation_and_nothing_else() {
 }
 
 fn assert_each_is_found(max_rate: f64) {
-    let challenges = read_challenges(&root()).unwrap();
+    let challenges = Workspace::read(&root()).unwrap().challenges().unwrap();
     let wrong = all().into_iter().filter_map(|row| {
         let found = row.found(&challenges, max_rate);
         let is_as_expected = found.as_ref().is_some_and(|(_, findings)| findings == row.findings);

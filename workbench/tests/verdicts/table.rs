@@ -20,11 +20,11 @@ use known_bad::transactions::replicas::*;
 use known_bad::transactions::versions::*;
 use runner::cluster::tasks::Program;
 use runner::console::Console;
-use workbench::command::conclude::{conclude, judge_again};
+use workbench::command::single_run::conclude::{conclude, judge_again};
 use workbench::options::Options;
 use workbench::report::REPORT;
 use workbench::run::{FinishedRun, KeptJournal};
-use workbench::shrink::{FailureKind, shrink};
+use workbench::shrink::{Effort, FailureKind, shrink};
 use workbench::simulation::{JudgedRun, judge_run};
 use workbench::store::Store;
 use world::checker::Finding;
@@ -470,7 +470,7 @@ fn check_smallest_runs(rows: Vec<Row>, few: usize) {
             results(&program, &options, seed).is_ok_and(|results| results.verdict == Invalid)
         };
         let seed = (1..=SEEDS).find(is_invalid).expect("a seed that fails");
-        let shrunk = shrink(&program, &options, seed, |_, _| true).unwrap();
+        let shrunk = shrink(Effort::Full, &program, &options, seed, |_| true).unwrap();
         let operations = shrunk.case.operations().len();
         let (size, runs, failure) = (shrunk.case.size(), shrunk.runs, shrunk.failure);
         let most = match name {
@@ -517,7 +517,7 @@ fn assert_is_judged_again(judged: &JudgedRun) {
     let store = Store::create(root.path(), "run").unwrap();
     store.write("journal.jsonl", |file| file.write_all(judged.journal.as_bytes())).unwrap();
     let run = FinishedRun { journal: KeptJournal::Stored(&store), ..judged.finished() };
-    conclude(&run, &store, &Console::quiet()).unwrap();
+    conclude(&run, "", &store, &Console::quiet()).unwrap();
     let page = || fs::read_to_string(store.path().join(REPORT)).unwrap();
     let drawn = page();
     let (results, text) = judge_again(store.path(), &Console::quiet()).unwrap();

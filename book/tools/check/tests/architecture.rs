@@ -45,14 +45,14 @@ fn modules(folder: &Path, parent: &[String]) -> BTreeMap<Module, String> {
     found
 }
 
-/// The modules that `code` imports from its own crate. Re-exports of old names are ignored.
+/// The modules that `code` imports from its own crate.
 fn imports(module: &[String], code: &str) -> Vec<Module> {
     let statements = code.split("use ").skip(1).filter_map(|rest| rest.split(';').next());
     let paths = statements.flat_map(|statement| {
         let (start, ends) = statement.split_once('{').unwrap_or((statement, ""));
         ends.split([',', '}']).map(move |end| format!("{start}{}", end.trim()))
     });
-    let own = paths.filter(|path| !path.contains("compat")).filter_map(|path| {
+    let own = paths.filter_map(|path| {
         let (from, rest) = match path.split_once("::")? {
             ("crate", rest) => (&[][..], rest),
             ("super", rest) => (&module[..module.len() - 1], rest),
@@ -142,38 +142,6 @@ fn every_large_workload_has_the_same_modules() {
             assert!(modules.contains_key(&module), "{workload:?} has no {name}");
         }
         assert_downwards(&modules, workload, &WORKLOAD_MODULES);
-    }
-}
-
-/// The top-level paths that `compat` gives the workbench.
-fn old_paths() -> Vec<&'static str> {
-    let front_page = include_str!("../../../../workbench/src/lib.rs");
-    let list = front_page.split("pub use compat::{").nth(1).and_then(|rest| rest.split('}').next());
-    let names = list.expect("a list").split(',').map(str::trim);
-    // `simulate` is also a function of today's API.
-    names.filter(|name| !["", "simulate"].contains(name)).collect()
-}
-
-#[test]
-fn only_the_compatibility_tests_import_old_paths() {
-    let old_paths = old_paths();
-    assert!(old_paths.len() > 10, "old paths are found");
-    for (name, own_crate) in [
-        ("src", "crate"),
-        ("tests", "workbench"),
-        ("benches", "workbench"),
-        ("../book/tools", "workbench"),
-        ("../book/stages", "workbench"),
-    ] {
-        for (module, code) in modules(&folder(name), &[]) {
-            if module.first().is_some_and(|top| top == "compat" || top == "released") {
-                continue;
-            }
-            for rest in code.split(&format!("use {own_crate}::")).skip(1) {
-                let top = rest.split([':', ';', ' ']).next().unwrap();
-                assert!(!old_paths.contains(&top), "{module:?} in {name} imports the old `{top}`");
-            }
-        }
     }
 }
 

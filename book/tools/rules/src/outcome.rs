@@ -4,7 +4,6 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 /// The result of a rule's test.
 #[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Outcome {
     /// The test reached its situation, and the server followed the rule.
     Passed,

@@ -15,7 +15,6 @@ use crate::story::Story;
 const SEEDS: u64 = 3;
 
 /// A rule of a chapter, with its test.
-#[non_exhaustive]
 pub struct Rule {
     /// The name of the test's function.
     pub name: &'static str,

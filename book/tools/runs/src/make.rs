@@ -13,12 +13,13 @@ use workbench::output::run_info::{RunInfo, RunOutcome};
 use workbench::output::tally::Tally;
 use workbench::report::message_window::{Message, MessageWindow, Window};
 use workbench::run::check;
-use workbench::shrink::shrink_briefly;
+use workbench::shrink::{Effort, FailureKind, shrink};
 use workbench::simulation::{JudgedRun, judge_run, printed_without_verdict, simulate_run};
 use workbench::sweep::comparison::{ComparedStage, Comparison};
 use workbench::sweep::judge_seed;
 use workbench_make::workspace::{FlagsFor, StageCrate};
 use workbench_make::{Goal, Invocation, Variable, Workspace, shell};
+use world::checker::Finding;
 use world::record::journal::Journal;
 use world::time::Time;
 
@@ -98,16 +99,18 @@ impl Make {
         };
         let mut tally = Tally::default();
         (seed..seed + seeds).for_each(|seed| tally.add(judge_seed(program, &options, seed)));
+        let mut rows = tally.verdict_rows(&options);
         if self.shrinks
             && let Some(seed) = tally.first_failing()
-            && let Ok(shrunk) = shrink_briefly(program, &options, seed, || true)
+            && let Ok(shrunk) = shrink(Effort::Brief, program, &options, seed, |_| true)
             && let Ok(small) = shrunk.options(&options, seed)
             && let Ok(run) = judge_run(program.clone(), &small, shrunk.case.seed)
-            && let Some(smallest) = shrunk.summed_up(&run)
+            && !shrunk.is_cut_short
+            && shrunk.failure != FailureKind::Found(Finding::MISSED_TARGETS)
         {
-            tally.add_smallest(smallest);
+            shrunk.summarize(&run.finished()).add_to(&mut rows, None);
         }
-        tally.summary(|seed| options.reproduce(seed))
+        rows.to_string() + &tally.closing_rows(&options)
     }
 
     /// Returns the stdout of `make compare`, without the leading empty line. The argument `from` is the baseline, given

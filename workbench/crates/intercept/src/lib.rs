@@ -77,7 +77,6 @@ pub trait System {
 
 /// A call that is observed, but not simulated.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub enum Call<'a> {
     /// A thread is started.
     StartThread,

@@ -77,12 +77,13 @@ impl fmt::Display for Status {
 ///
 /// A command detects this once, when it starts, and passes it down. Its text therefore depends only on arguments, and a
 /// test gets the same text wherever it runs.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct Terminal {
+    /// Whether stdin is a terminal.
     pub has_stdin: bool,
+    /// Whether stdout is a terminal.
     pub has_stdout: bool,
+    /// Whether stderr is a terminal.
     pub has_stderr: bool,
     /// Whether stdout gets colours. Variables such as `NO_COLOR` and `CLICOLOR_FORCE` also decide this.
     pub has_colour: bool,
@@ -116,13 +117,7 @@ impl Console {
     const PATIENCE: Duration = Duration::from_secs(1);
     const PLAIN: Duration = Duration::from_secs(5);
 
-    /// A console that shows progress on stderr, for a run in real time.
-    pub fn stderr() -> Console {
-        Console::with_progress(Terminal::detect())
-    }
-
     /// Like [`Console::stderr`], for a command that has already detected its terminal.
-    #[doc(hidden)]
     pub fn with_progress(terminal: Terminal) -> Console {
         if !terminal.has_stderr {
             return Console { terminal, interval: Some(Console::PLAIN), ..Console::default() };
@@ -137,7 +132,6 @@ impl Console {
     }
 
     /// Like [`Console::brief`], but the paths of reports are links if they appear on a terminal.
-    #[doc(hidden)]
     pub fn without_progress(terminal: Terminal) -> Console {
         Console { terminal, ..Console::default() }
     }
@@ -148,7 +142,6 @@ impl Console {
     }
 
     /// The terminal of the command that created this console.
-    #[doc(hidden)]
     pub fn terminal(&self) -> Terminal {
         self.terminal
     }
@@ -244,7 +237,6 @@ pub fn print_stderr(line: &str) {
 }
 
 /// Stderr without the standard library's lock, which a simulated node holds forever if it hangs inside `eprintln!`.
-#[doc(hidden)]
 pub fn unlocked_stderr() -> io::Result<File> {
     io::stderr().as_fd().try_clone_to_owned().map(File::from)
 }

@@ -4,7 +4,6 @@
 
 pub mod cluster;
 pub mod console;
-#[doc(hidden)]
 pub mod debugger;
 pub mod run;
 pub mod system;

@@ -67,7 +67,6 @@ impl fmt::Display for ClockError {
 
 /// A change to a node's wall clock. The new error lasts until the node's next clock step, even if the node restarts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ClockStep {
     /// When the clock changes. A step at time zero applies from the node's start.
     pub at: Time,

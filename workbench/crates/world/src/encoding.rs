@@ -1,21 +1,25 @@
-//! Detects the encoding of text files that a user may have edited. Only UTF-8 is supported.
+//! Decodes text files. They are in UTF-8, unless a byte-order mark says otherwise, as it may on Windows.
 
-/// The byte-order mark, which some Windows programs write at the start of a UTF-8 file.
-pub const BYTE_ORDER_MARK: &str = "\u{feff}";
+use std::io::{self, Read};
 
-/// Returns an error message with advice if a file looks like UTF-16. `start` holds the file's first bytes.
-pub fn utf_16(start: &[u8]) -> Option<String> {
-    // If there is no byte-order mark, assume that the first character is ASCII. In UTF-16, one of its bytes is then 0.
-    let encoding = match start {
-        [0, 0, ..] => return None,
-        [0xff, 0xfe, ..] | [_, 0, ..] => "UTF-16LE",
-        [0xfe, 0xff, ..] | [0, _, ..] => "UTF-16BE",
-        _ => return None,
-    };
-    Some(format!("is in UTF-16: {}", convert_from(encoding)))
+use encoding_rs_io::DecodeReaderBytesBuilder;
+
+/// The contents of `file` in UTF-8, without a byte-order mark.
+pub(crate) fn decoded(file: impl Read) -> impl Read {
+    DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(file)
 }
 
-/// Advice on converting a file from `encoding` to UTF-8.
-pub fn convert_from(encoding: &str) -> String {
-    format!("save it in UTF-8, or convert it with `iconv -f {encoding} -t UTF-8`")
+/// Reads a whole text file. Fails, with a line number, if it is in another encoding.
+pub fn read_text(file: impl Read) -> io::Result<String> {
+    let mut bytes = vec![];
+    decoded(file).read_to_end(&mut bytes)?;
+    String::from_utf8(bytes).map_err(|error| {
+        let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
+        not_utf_8(valid.split(|&byte| byte == b'\n').count())
+    })
+}
+
+pub(crate) fn not_utf_8(line: usize) -> io::Error {
+    let what = format!("line {line} is not valid UTF-8: save the file as UTF-8 text");
+    io::Error::new(io::ErrorKind::InvalidData, what)
 }

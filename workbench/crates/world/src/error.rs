@@ -61,14 +61,12 @@ impl Error {
     }
 
     /// Makes an error about any other system call, as in `Error::system("start a thread")`.
-    #[doc(hidden)]
     pub fn system(doing: &str) -> impl Fn(io::Error) -> Error + Copy {
         move |source| Error::System { doing: doing.to_owned(), source }
     }
 
     /// Makes an [`Error::Stalled`] that says `what` has happened, and then gives the `details`. The released variant has
     /// no field for them, so they precede the messages.
-    #[doc(hidden)]
     pub fn stalled(
         node: Option<String>,
         seconds: u64,

@@ -6,7 +6,6 @@
 pub mod checker;
 pub mod clock;
 pub mod compact;
-mod compat;
 pub mod edn;
 pub mod encoding;
 pub mod endpoint;
@@ -28,9 +27,6 @@ pub mod workload;
 // The crate depends on `unicode_ident` only to unify features (see the workspace's manifest). This import stops newer
 // versions of cargo from warning that the dependency is unused.
 use unicode_ident as _;
-
-#[doc(hidden)]
-pub use compat::{arrange, fields, json_file, json_key};
 
 // These two files are copied from the crate `common`. A dependency on `common` would rebuild this crate whenever
 // `common` changes, and this crate has the slowest optimised build. `#[path]` can't point to the originals either,

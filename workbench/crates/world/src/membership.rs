@@ -20,7 +20,6 @@ use crate::time::Time;
 
 /// A planned request for a new set of members.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Reconfiguration {
     /// When the request is first sent.
     pub at: Time,
@@ -41,7 +40,6 @@ impl Reconfiguration {
 
 /// A node's relation to the cluster. A node goes through these states in order, though it may skip some.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Standing {
     /// No request has named the node.
     Spare,

@@ -38,7 +38,6 @@ impl NodeNames {
     }
 
     /// The distinct names in another tool's history. They are only printed, so any text will do, such as `host:2379`.
-    #[doc(hidden)]
     pub fn imported(names: BTreeSet<String>) -> NodeNames {
         if names.is_empty() {
             return NodeNames::numbered(1);

@@ -21,7 +21,7 @@ use crate::command::subprocess::stage_program::stage_crate;
 use crate::options::Options;
 use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::shrink::parallel::{Confirmed, Progress, shrink_processes};
-use crate::shrink::{Effort, Shrunk, shrink_with};
+use crate::shrink::{Effort, Shrunk, shrink};
 use crate::store::Store;
 
 /// How long `sweep` and `watch` shrink a run of real processes. The `shrink` command has no such limit.
@@ -79,7 +79,7 @@ impl<T: Send + 'static> Shrinking<T> {
         let (program, options) = (program.clone(), options.clone());
         Shrinking::start(seed, false, move |shared| {
             let (mut best, mut took, mut start) = (None, Duration::ZERO, Instant::now());
-            let shrunk = shrink_with(effort, &program, &options, seed, &mut |so_far| {
+            let shrunk = shrink(effort, &program, &options, seed, |so_far| {
                 if best.as_ref() != Some(&so_far.case) {
                     (best, took) = (Some(so_far.case.clone()), start.elapsed());
                 }

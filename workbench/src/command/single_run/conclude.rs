@@ -12,10 +12,8 @@ use world::workload::{Explanation, Results};
 
 use crate::assessment::Diagnosis;
 use crate::command::subprocess::updates::{self, Update};
-pub use crate::compat::conclude_run as conclude;
 use crate::options::Options;
-use crate::options::plan_source::PlanSource;
-use crate::output::print::{render_places, render_summary_with};
+use crate::output::print::{render_places, render_summary};
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::output::stricter::race_note;
 use crate::report::REPORT;
@@ -28,25 +26,15 @@ use crate::store::Store;
 use crate::store::lock::Lock;
 
 /// Writes a run's files, except its journal (the log of its messages), and renders its report. Returns the summary to
-/// print. If the run has no verdict, no report is rendered and the summary is empty.
-pub(crate) fn conclude_with(
+/// print, which doesn't repeat the `story` that the user has just seen. If the run has no verdict, no report is rendered
+/// and the summary is empty.
+pub fn conclude(
     run: &FinishedRun,
-    source: PlanSource,
-    store: &Store,
-    console: &Console,
-) -> Result<String, Error> {
-    conclude_below("", run, source, store, console)
-}
-
-/// Like [`conclude_with`], for a summary that is printed below the run's `story`.
-pub(crate) fn conclude_below(
     story: &str,
-    run: &FinishedRun,
-    source: PlanSource,
     store: &Store,
     console: &Console,
 ) -> Result<String, Error> {
-    run.write_record_with(source, store)?;
+    run.write_record(store)?;
     if run.info.outcome != RunOutcome::Valid
         && let Some(logs) = RunLogs::of(run)
     {
@@ -70,7 +58,7 @@ pub(crate) fn conclude_below(
         return Ok(String::new());
     }
     let link = page.map(|page| console::link(&page, console.terminal().has_stdout));
-    Ok(render_summary_with(
+    Ok(render_summary(
         &run.info,
         results,
         &run.extra_rows(story),
@@ -106,7 +94,7 @@ pub fn judge_again(path: &Path, console: &Console) -> Result<(Results, String), 
     let store = Store::open(path)?;
     let info = RunInfo::read(&store)?;
     if let RunOutcome::NoVerdict(mut why) = info.outcome {
-        if let Some(note) = race_note(&info.introduction) {
+        if let Some(note) = info.race.map(race_note) {
             why += &format!("\n\n{}", wrap("", "", &note).trim_end());
         }
         let path = path.display();
@@ -119,14 +107,12 @@ pub fn judge_again(path: &Path, console: &Console) -> Result<(Results, String), 
     // Take a lock, because two concurrent checks of the same run would write to the same files.
     let _lock = Lock::wait(&store.path().join("journal.jsonl"));
     let mut run = FinishedRun::read(&store)?;
-    let source = PlanSource::read(&store, &run.info)?;
     run.judge_with_current_checker();
-    let results =
-        run.results.clone().unwrap_or_else(|| source.check(&run.info.input(&run.history)));
+    let results = run.results.clone().unwrap_or_else(|| run.info.check(&run.history));
     run.info.outcome = results.verdict.into();
     run.results = Some(results.clone());
 
-    let text = store.replace(|| conclude_with(&run, source, &store, console))?;
+    let text = store.replace(|| conclude(&run, "", &store, console))?;
     update_index_around(&store);
     Ok((results, text))
 }

@@ -25,12 +25,11 @@ use world::record::recording::Recording;
 use world::text::wrap;
 use world::workload::check_scenario;
 
-use self::conclude::{conclude_below, conclude_with, print_what_is_left};
+use self::conclude::{conclude, print_what_is_left};
 use self::delay::account_for;
 use self::scenario_file::write_scenario;
 use crate::command::subprocess::updates::{self, Update};
-use crate::options::Options;
-use crate::options::plan_source::PlanSource;
+use crate::options::{NamedRace, Options};
 use crate::output::panics::panics;
 use crate::output::print::render_no_verdict;
 use crate::output::run_info::RunOutcome;
@@ -47,21 +46,6 @@ use crate::store::Store;
 
 /// A function that takes a run's store and seed, and returns warnings that the verdict may be misleading.
 pub type FindCaveats = Box<dyn FnOnce(&Store, u64) -> Vec<String> + Send>;
-
-/// Runs a cluster and judges it. `start` starts the nodes, given the seed and the store.
-///
-/// Shows the progress on stderr, and prints the summary to stdout. Returns the exit status.
-pub async fn run_and_judge(
-    options: &Options,
-    console: Arc<Console>,
-    ctrl_c: &mut CtrlC,
-    watchdog: Watchdog,
-    start: impl FnOnce(u64, &Store) -> Result<Cluster, Error>,
-    caveats: FindCaveats,
-) -> u8 {
-    let start = |_: &Options, seed, store: &Store| start(seed, store);
-    PreparedRun::new(options, console).run(ctrl_c, watchdog, start, caveats).await.status
-}
 
 pub(crate) struct RunExit {
     pub status: u8,
@@ -172,9 +156,9 @@ fn prepare(options: &Options, seed: u64, console: &Console) -> Result<(Plan, Sto
     Ok((plan, store))
 }
 
-/// Describes the race of a failing run, if its `introduction` names one.
-pub(crate) fn print_race_note(introduction: &str) {
-    if let Some(note) = race_note(introduction) {
+/// Describes the race of a failing run, if it is one.
+pub(crate) fn print_race_note(race: Option<NamedRace>) {
+    if let Some(note) = race.map(race_note) {
         console::print_stderr(wrap("", "", &note).trim_end());
     }
 }
@@ -280,14 +264,14 @@ impl EndedRun {
         }
         run.info.panics = console.patiently("reading the logs", || panics(store, &options.nodes));
         if let Err(error) = outcome {
-            return self.conclude_without_verdict(&run, &error);
+            return self.concludeout_verdict(&run, &error);
         }
 
         self.add_caveats(&mut run, caveats);
         // The command that has shrunk a run has also printed its story.
         let story = if options.reproduced_by.is_some() { store_story(&run, store)? } else { None };
         let story = story.unwrap_or_default();
-        print(&conclude_below(&story, &run, PlanSource::of(options), store, console)?)?;
+        print(&conclude(&run, &story, store, console)?)?;
         self.print_logs(&run);
         Ok(RunExit::of(&run))
     }
@@ -327,9 +311,9 @@ impl EndedRun {
         }
     }
 
-    fn conclude_without_verdict(&self, run: &FinishedRun, error: &Error) -> Result<RunExit, Error> {
+    fn concludeout_verdict(&self, run: &FinishedRun, error: &Error) -> Result<RunExit, Error> {
         let EndedRun { options, seed, store, console, .. } = self;
-        conclude_with(run, PlanSource::of(options), store, console)?;
+        conclude(run, "", store, console)?;
         print_what_is_left(store, error, options, console);
 
         // A node that can't read a reply may retry at once, and so cause a storm.
@@ -346,7 +330,7 @@ impl EndedRun {
         let has_started = !run.history.events().is_empty();
         let is_shrinkable = has_started && FailureKind::of_error(error).is_some();
         if is_shrinkable {
-            print_race_note(&run.info.introduction);
+            print_race_note(run.info.race);
         }
         Ok(RunExit { is_shrinkable, ..RunExit::without_verdict(error, *seed) })
     }

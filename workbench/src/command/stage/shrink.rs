@@ -67,7 +67,7 @@ impl ShrinkArguments {
         };
         let introduction = options.for_seed(seed).introduction();
         print_stderr(&format!("{introduction}, seed {seed}: shrinking, at most {MAX_RUNS} runs"));
-        print_race_note(&introduction);
+        print_race_note(options.for_seed(seed).race());
         for warning in warnings(program, &check_determinism(program, options, seed, &mut interrupt))
         {
             let warning = wrap("", "", &warning);

@@ -151,7 +151,9 @@ pub async fn read_outcomes(
         if let Some(Update::Warned(warning)) = Update::read(line) {
             warnings += &warning;
         }
-        let Ok(outcome) = SeedOutcome::read(line) else { return ControlFlow::Continue(()) };
+        let Ok(outcome) = serde_json::from_str::<SeedOutcome>(line) else {
+            return ControlFlow::Continue(());
+        };
         left = left.saturating_sub(1);
         let flow = each(outcome);
         is_enough = flow.is_break();

@@ -15,10 +15,8 @@ use crate::command::shared::status_line::StatusLine;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::tally::Tally;
 use crate::process_pool::ProcessPool;
-use crate::store::Store;
+use crate::store::{RUNS, Store};
 use crate::sweep::{Next, Nodes, OrderedSweep, Sweep};
-
-const RUNS_FILE: &str = "runs.jsonl";
 
 /// A sweep that lasts longer than this prints its smallest failing run early, without waiting for the summary.
 const LONG_SWEEP: Duration = Duration::from_secs(2);
@@ -48,7 +46,7 @@ impl<'a, 'example> Collector<'a, 'example> {
         store: &'a Store,
         example: &'a mut SweepExample<'example>,
     ) -> Result<Self, Error> {
-        let runs_file = store.stream(RUNS_FILE)?;
+        let runs_file = store.stream(RUNS)?;
         // Runs of real processes end in bursts, so show no estimate of the remaining time for them.
         let status = StatusLine::counting(seeds.end - seeds.start, nodes.pool().is_none());
         Ok(Collector {
@@ -111,7 +109,7 @@ impl<'a, 'example> Collector<'a, 'example> {
         }
 
         self.runs_file.flush().map_err(|error| self.write_error(error))?;
-        self.store.complete(RUNS_FILE)?;
+        self.store.complete(RUNS)?;
         Ok(self.tally)
     }
 
@@ -132,7 +130,7 @@ impl<'a, 'example> Collector<'a, 'example> {
     }
 
     fn write_error(&self, error: io::Error) -> Error {
-        Error::path("write", self.store.path().join(RUNS_FILE))(error)
+        Error::path("write", self.store.path().join(RUNS))(error)
     }
 
     /// In a long sweep, prints the smallest failing run once shrinking has found it.

@@ -19,11 +19,10 @@ use crate::command::shared::shrinking::{
     store_scenario,
 };
 use crate::command::shared::status_line::StatusLine;
-use crate::command::single_run::conclude::conclude_with;
+use crate::command::single_run::conclude::conclude;
 use crate::command::single_run::print_race_note;
 use crate::command::single_run::scenario_file::write_scenario;
 use crate::options::Options;
-use crate::options::plan_source::PlanSource;
 use crate::output::panics::FatalException;
 use crate::output::rows::Rows;
 use crate::output::seed_outcome::SeedOutcome;
@@ -160,7 +159,7 @@ impl<'a> SweepExample<'a> {
             print_stderr(&text);
             // Real runs end in any order, so the summary may describe another seed.
             if run.is_some() {
-                print_race_note(&options.for_seed(seed).introduction());
+                print_race_note(options.for_seed(seed).race());
             }
         });
 
@@ -346,9 +345,8 @@ impl<'a> SweepExample<'a> {
     fn store_processes(&self, run: ProcessRun) -> Result<FinishedRun<'static>, Error> {
         let store = self.sweep.create_inside(EXAMPLE)?;
         write_scenario(&run.options, run.seed, &store)?;
-        let source = PlanSource::of(&run.options);
         let run = run.store(&store)?;
-        conclude_with(&run, source, &store, &Console::quiet())?;
+        conclude(&run, "", &store, &Console::quiet())?;
         Ok(run)
     }
 
@@ -394,6 +392,6 @@ fn store_simulation<'a>(
     let journal = KeptJournal::Stored(store);
     write_scenario(options, seed, store)?;
     let run = FinishedRun::new(options, seed, simulated.recording, error.as_ref(), journal);
-    conclude_with(&run, PlanSource::of(options), store, &Console::quiet())?;
+    conclude(&run, "", store, &Console::quiet())?;
     Ok(run)
 }

@@ -126,11 +126,10 @@ pub(super) fn sweep(
     info.example_seed = example.failure.as_ref().map(|failure| failure.seed);
     info.write(&store)?;
     store.link_latest()?;
-    stdout
-        .print(&format!("\n{}", tally.verdict_rows(&info.notes, |seed| options.reproduce(seed))))?;
+    stdout.print(&format!("\n{}", tally.verdict_rows(options)))?;
     example.finish(other > 0, &mut interrupt);
     let smallest = example.rows.as_ref().map(Rows::to_string).unwrap_or_default();
-    stdout.print(&(smallest + &tally.closing_rows(|seed| options.reproduce(seed))))?;
+    stdout.print(&(smallest + &tally.closing_rows(options)))?;
 
     let mut paths = Rows::default();
     if store.has(EXAMPLE) {

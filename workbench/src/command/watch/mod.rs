@@ -25,7 +25,5 @@ mod subject;
 mod watched_paths;
 
 pub use self::arguments::WatchArguments;
-#[doc(hidden)]
 pub use self::example::first_screen;
 pub use self::round_outcome::Took;
-pub use crate::compat::not_valid;

@@ -19,7 +19,7 @@ use world::plan::{Draw, Plan};
 use world::text::counted;
 
 use super::plan_kind::PlanKind;
-use super::race_flag::{NamedRace, race_phrase};
+use super::race_flag::NamedRace;
 use super::{Drawing, Options};
 
 impl Options {
@@ -96,8 +96,8 @@ impl Options {
         }
         // Such a race doesn't inject the faults that the flags describe.
         let nemesis = if self.is_small_race() { String::new() } else { describe_faults(self) };
-        let load = match self.added().plan_kind.race_name() {
-            Some(name) => race_phrase(name),
+        let load = match self.race() {
+            Some(race) => format!("the race \"{}\"", race.name()),
             None => format!("{} per second", counted(self.rate, "operation")),
         };
         let seconds = self.time_limit.as_secs_f64();

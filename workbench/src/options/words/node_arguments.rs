@@ -367,7 +367,7 @@ mod tests {
             "--bin python3 node.py -5 - PORT=1 --rate 5",
             "--bin=node broadcast -w broadcast",
             "--bin node --draw -- yes --fast -n 3",
-            "--store kill --repeat-as SEED=1 --bin node",
+            "--store kill --reproduce-with SEED=1 --bin node",
         ] {
             assert_eq!(check(line), Ok(None), "{line}");
         }

@@ -37,15 +37,6 @@ const MAX_CLIENT_MESSAGES: usize = 24;
 pub fn busiest_window(
     message_window: &MessageWindow,
     explanation: &Explanation,
-) -> (Window, Option<Subject>) {
-    let violation = FirstViolation::explained(&message_window.info, explanation);
-    window_of(message_window, explanation, violation.as_ref())
-}
-
-/// Like [`busiest_window`], but the caller supplies the violation, which need not appear in `explanation`.
-pub(crate) fn window_of(
-    message_window: &MessageWindow,
-    explanation: &Explanation,
     violation: Option<&FirstViolation>,
 ) -> (Window, Option<Subject>) {
     let mut messages: Vec<DiagramMessage> = DiagramMessage::all(message_window).collect();

@@ -16,13 +16,8 @@ mod svg;
 mod text;
 
 pub use busiest_window::busiest_window;
-pub(crate) use busiest_window::window_of;
 
 use super::message_window::MessageWindow;
-#[cfg(unix)]
-pub use crate::compat::report::command;
-#[cfg(unix)]
-pub use crate::compat::{MOST, telling};
 use layout::Layout;
 use selection::Selection;
 

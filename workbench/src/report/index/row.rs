@@ -1,6 +1,6 @@
 //! A row of the index page, which describes one run or sweep. Building a row doesn't read the run's large files.
 
-use std::io::{BufRead, ErrorKind};
+use std::io::ErrorKind;
 use std::path::Path;
 
 use world::checker::{Finding, Verdict};
@@ -9,8 +9,7 @@ use world::text::{counted, escape_control, percent_encoded, truncate};
 
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::output::run_numbers::{RunNumbers, ValueNumbers};
-use crate::output::seed_outcome::SeedOutcome;
-use crate::output::sweep_info::{Spread, SweepInfo};
+use crate::output::sweep_info::{Spread, SweepInfo, read_outcomes};
 use crate::report::REPORT;
 use crate::report::verdict_sign::VerdictSign;
 use crate::store::Store;
@@ -139,11 +138,8 @@ fn seed_to_show(store: &Store, info: &SweepInfo) -> Option<u64> {
         (_, _, 1..) => Some(Verdict::Unknown),
         _ => return Some(info.first_seed),
     };
-    let first = store.read("runs.jsonl", |file| {
-        let mut outcomes = file.lines().map_while(|line| SeedOutcome::read(&line.ok()?).ok());
-        Ok(outcomes.find(|outcome| outcome.verdict == verdict))
-    });
-    Some(first.ok()??.seed)
+    let mut outcomes = read_outcomes(store).ok()?.map_while(Result::ok);
+    Some(outcomes.find(|outcome| outcome.verdict == verdict)?.seed)
 }
 
 /// Lists the problems that the checks found in a run. Failed operations are normal under faults, so they are listed

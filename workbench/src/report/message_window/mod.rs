@@ -4,7 +4,7 @@ mod revealed;
 mod set_up;
 mod volume;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::io::{self, BufRead};
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ pub use world::record::journal::Fate;
 use world::record::judgement::Judgement;
 use world::record::membership::{MembershipEvent, membership_events};
 pub use world::record::message::Message;
-use world::record::message::{MessageRef, read_with_queue_times};
+use world::record::message::{MessageRef, read_messages};
 use world::record::states::{NodeTrack, Track};
 use world::record::values_in::values_in;
 use world::time::Time;
@@ -87,8 +87,6 @@ pub struct MessageWindow {
     pub(crate) held: Vec<(usize, Track)>,
     /// The state of services and nodes, reconstructed from the run's messages.
     pub(crate) revealed: Revealed,
-    /// When each message that had to wait entered its receiver's queue, by its ID and whether it is a duplicate.
-    queue_times: BTreeMap<(u64, bool), Time>,
     /// The limit on the number and total size of the messages to keep. Messages beyond the limit are omitted.
     limit: Volume,
     /// The number and total size of all messages in the window, including omitted messages.
@@ -135,7 +133,7 @@ impl MessageWindow {
         limit: Volume,
     ) -> Result<MessageWindow, Error> {
         let mut message_window = MessageWindow::new(run.info.clone(), window, limit);
-        run.messages_with_queue_times(|message, queued| message_window.add(message, queued))?;
+        run.messages(|message| message_window.add(message))?;
         Ok(message_window.with_states(&run.history))
     }
 
@@ -167,7 +165,7 @@ impl MessageWindow {
     }
 
     /// Like [`MessageWindow::of`], but reads only a journal (the record of all messages), so the result has no disks or
-    /// node states. Fails if [`read_with_queue_times`] fails.
+    /// node states. Fails if [`read_messages`] fails.
     pub fn read(
         info: RunInfo,
         window: Window,
@@ -176,8 +174,8 @@ impl MessageWindow {
     ) -> io::Result<MessageWindow> {
         let nodes = info.nodes.clone();
         let mut message_window = MessageWindow::new(info, window, Volume::any_size(most));
-        read_with_queue_times(&nodes, &mut journal, &mut |message, queued| {
-            message_window.add(message, queued);
+        read_messages(&nodes, &mut journal, &mut |message| {
+            message_window.add(message);
         })?;
         Ok(message_window)
     }
@@ -201,14 +199,13 @@ impl MessageWindow {
             membership: vec![],
             evidence: Evidence::default(),
             held: vec![],
-            queue_times: BTreeMap::new(),
             limit,
             volume: Volume::default(),
             left_out_from: None,
         }
     }
 
-    pub(super) fn add(&mut self, message: MessageRef, queued: Option<Time>) {
+    pub(super) fn add(&mut self, message: MessageRef) {
         if self.left_out == 0 && message.delivered().is_some_and(|at| at <= self.window.to) {
             self.revealed.add(&self.info, message);
         }
@@ -216,14 +213,8 @@ impl MessageWindow {
         let message =
             Message { body: abridged.as_deref().unwrap_or(message.body), ..message }.kept();
         if self.takes(&message) {
-            self.queue_times.extend(queued.map(|at| ((message.id, message.duplicate), at)));
             self.messages.push(message);
         }
-    }
-
-    /// When `message` entered its receiver's queue, if it had to wait (`--capacity`).
-    pub(super) fn queued_at(&self, message: &Message) -> Option<Time> {
-        self.queue_times.get(&(message.id, message.duplicate)).copied()
     }
 
     /// Returns whether to keep a message. Also updates `past` and the counters.
@@ -287,7 +278,6 @@ impl MessageWindow {
         }
         let mut part = MessageWindow::new(self.info.clone(), window, self.limit);
         (part.past, part.conflict) = (self.past.clone(), self.conflict.clone());
-        part.queue_times.clone_from(&self.queue_times);
         part.judgement = self.judgement.clone();
         part.messages =
             self.messages.iter().filter(|message| part.takes(message)).cloned().collect();

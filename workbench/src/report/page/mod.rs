@@ -130,13 +130,7 @@ struct Page<'a> {
 }
 
 /// Renders the page. Fails if a log cannot be read.
-pub fn page(content: &Content) -> io::Result<String> {
-    page_with(content, &History::new(), &Rejections::default(), None)
-}
-
-/// Like [`page`], but with more detail. The page also lists the run's events and the messages that nodes rejected.
-/// Its replay gets captions for the membership changes and delayed links in `history`.
-pub(super) fn page_with(
+pub(super) fn page(
     content: &Content,
     history: &History,
     rejections: &Rejections,

@@ -29,7 +29,7 @@ use super::logs::{self, LogEntry, PIPE_DELAY};
 use super::messages::{self, MAX_MESSAGES};
 use super::period::ShownPeriod;
 use super::{claims, errors, exchanges, operations, overload, reconfigurations};
-use crate::options::plan_source::PlanSource;
+use crate::options::JudgedAs;
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::report::causality::CausalPast;
 use crate::report::message_window::{Message, MessageWindow};
@@ -111,8 +111,8 @@ pub fn story(message_window: &MessageWindow, history: &History) -> String {
 /// find no violation, the stricter rules for runs generated from a seed are used.
 fn failing_results(info: &RunInfo, history: &History) -> Results {
     let input = info.input(history);
-    let results = PlanSource::Scenario.check(&input);
-    if results.verdict == Verdict::Invalid { results } else { PlanSource::Seed.check(&input) }
+    let results = JudgedAs::Scenario.check(&input);
+    if results.verdict == Verdict::Invalid { results } else { JudgedAs::Seed.check(&input) }
 }
 
 /// What the checks have found in a run.
@@ -174,7 +174,7 @@ impl<'a> Source<'a> {
         let mut messages = server_messages(message_window);
         let mut omitted_load = None;
         if finding == Some(Finding::OVERLOADED) {
-            omitted_load = overload::follow_one_request(&mut messages, message_window);
+            omitted_load = overload::follow_one_request(&mut messages);
         }
         if let Some(period) = &period {
             messages.retain(|message| period.contains(message.sent));

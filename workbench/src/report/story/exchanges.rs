@@ -256,7 +256,7 @@ impl Delivery {
 
 /// Describes a message's delay or loss. Returns `None` if the message arrived on time.
 fn mishap(message: &Message, window: &MessageWindow) -> Option<String> {
-    match (message.fate, window.queued_at(message)) {
+    match (message.fate, message.queued) {
         (Fate::Delivered { at }, _) if at.since(message.sent) <= SLOW => None,
         (Fate::Delivered { .. } | Fate::UnderWay, Some(queued)) => {
             let receiver = window.info.nodes.of_endpoint(message.dest);
@@ -296,6 +296,7 @@ mod tests {
             sent: Time::ZERO,
             fate: Fate::Delivered { at: Time::ZERO },
             duplicate: false,
+            queued: None,
             body: RawValue::from_string(body.to_owned()).unwrap(),
         };
         let messages = [

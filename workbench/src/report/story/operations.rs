@@ -156,7 +156,7 @@ impl<'a> Narrator<'a> {
     /// When the node took the request from its queue, if the request had to wait there (`--capacity`).
     fn dequeued(&self, request: &ClientRequest) -> Option<Time> {
         let message = request.message().filter(|_| !request.invoked.is_final)?;
-        let queued = self.window.queued_at(message)?;
+        let queued = message.queued?;
         message.delivered().filter(|at| is_later(*at, queued))
     }
 

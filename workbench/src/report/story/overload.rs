@@ -4,21 +4,18 @@ use world::record::load::{AttemptSeries, Load};
 use world::record::message::MessageRef;
 use world::text::counted;
 
-use crate::report::message_window::{Message, MessageWindow};
+use crate::report::message_window::Message;
 
 const MAX_ATTEMPTS: usize = 5;
 
 /// Keeps only a few attempts of one request, and their replies. They start with the late attempt that the explanation
 /// cites. If no attempt was late, they belong to the request that was sent most often. Returns a remark about the other
 /// messages.
-pub fn follow_one_request(messages: &mut Vec<&Message>, window: &MessageWindow) -> Option<String> {
+pub fn follow_one_request(messages: &mut Vec<&Message>) -> Option<String> {
     let mut load = Load::default();
     for &message in messages.iter() {
-        let Message { id, src, dest, sent, fate, duplicate, ref body } = *message;
-        load.add(
-            MessageRef { id, src, dest, sent, fate, duplicate, body },
-            window.queued_at(message),
-        );
+        let Message { id, src, dest, sent, fate, duplicate, queued, ref body } = *message;
+        load.add(MessageRef { id, src, dest, sent, fate, duplicate, queued, body });
     }
     let all = load.take_series();
     let most_sent = all.iter().rev().max_by_key(|series| series.attempts.len())?;

@@ -3,8 +3,8 @@
 
 use std::io::Write;
 
+use world::encoding::read_text;
 use world::error::Error;
-use world::json::file::read_text;
 
 use super::draft::story;
 use crate::output::run_info::RunOutcome;

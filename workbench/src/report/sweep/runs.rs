@@ -1,15 +1,15 @@
 //! Reads the statistics and failures of a sweep's runs from `runs.jsonl`.
 
-use std::io::{self, BufRead};
-
-use world::json::file::{expect, read_lines};
+use world::error::Error;
+use world::json::file::expect;
 use world::text::{counted, escape_control, truncate};
 
 use crate::output::groups::RunGroups;
 use crate::output::seed_outcome::SeedOutcome;
-use crate::output::sweep_info::SweepInfo;
+use crate::output::sweep_info::{SweepInfo, read_outcomes};
 use crate::report::plots::histogram::Histogram;
 use crate::report::verdict_sign::VerdictSign;
+use crate::store::{RUNS, Store};
 
 const MAX_LISTED: usize = 50;
 
@@ -42,19 +42,18 @@ impl SweepRuns {
     /// Reads `runs.jsonl` one line at a time, because it may be large.
     ///
     /// Fails if the file is damaged, or has fewer runs than the sweep.
-    pub fn read(info: &SweepInfo, file: impl BufRead) -> io::Result<SweepRuns> {
+    pub fn read(info: &SweepInfo, store: &Store) -> Result<SweepRuns, Error> {
         let mut runs = SweepRuns {
             histograms: histograms(info),
             failing: vec![],
             groups: RunGroups::default(),
         };
         let mut count = 0;
-        read_lines(file, |line| {
-            runs.add(info, &SeedOutcome::read(line)?);
+        for outcome in read_outcomes(store)? {
+            runs.add(info, &outcome?);
             count += 1;
-            Ok(())
-        })?;
-        expect(info.numbers.runs, count, "run")?;
+        }
+        expect(info.numbers.runs, count, "run").map_err(|error| store.unreadable(RUNS, error))?;
         Ok(runs)
     }
 

@@ -84,7 +84,7 @@ fn a_route_around_a_partition_is_credited_only_if_partitions_explain_the_failure
         let mut tally = Tally::default();
         tally.add(outcome(Verdict::Invalid, lost, kills, dropped));
         tally.add(outcome(Verdict::Valid, 0, kills, 5));
-        let summary = unwrapped(&tally.summary(|_| String::new()));
+        let summary = unwrapped(&tally.closing_rows(&"-w broadcast".parse().unwrap()));
         assert_eq!(summary.contains("around the partition"), is_credited, "{summary}");
     }
 }

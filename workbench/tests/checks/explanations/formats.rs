@@ -1,5 +1,7 @@
 //! An explanation as text, as JSON and as a count, in any workload.
 
+use std::io::Cursor;
+
 use insta::assert_snapshot;
 use serde_json::json;
 use world::workload::WorkloadKind::{Broadcast, Echo, GCounter, UniqueIds};
@@ -26,7 +28,7 @@ fn a_valid_run_needs_neither_explanation_nor_journal() {
 fn a_broken_journal_is_an_error() {
     let run = missing_from_n1();
     let results = run.check(Broadcast);
-    assert!(results.explain(&nodes(), &run.history, "{\"id\":0}\n".as_bytes()).is_err());
+    assert!(results.explain(&nodes(), &run.history, Cursor::new("{\"id\":0}\n")).is_err());
 }
 
 /// A journal in which each node received the values of its final read.

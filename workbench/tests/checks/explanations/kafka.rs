@@ -1,5 +1,7 @@
 //! The explanations of broken logs.
 
+use std::io::Cursor;
+
 use serde_json::{Value as Json, json};
 use world::record::history::{Failure, Value};
 use world::record::outages::Verb;
@@ -67,7 +69,7 @@ fn an_apparent_skip_is_explained_by_the_duplicated_message() {
     let mut run = Run::new();
     final_poll(&mut run, 0, json!([[0, 1], [1, 2], [2, 2]]));
     let results = run.check(Kafka);
-    let explanation = results.explain(&nodes(), &run.history, "".as_bytes()).unwrap();
+    let explanation = results.explain(&nodes(), &run.history, Cursor::new("")).unwrap();
     let skip = explanation.paragraphs(&[]).find(|why| why.heading.contains("skipped")).unwrap();
     assert_contains(
         &skip.lines.concat(),

@@ -14,6 +14,8 @@ mod omissions;
 mod transactions;
 mod wrong_sums;
 
+use std::io::Cursor;
+
 use serde_json::Value as Json;
 use workbench::output::summary::summary;
 use world::record::outages::Verb;
@@ -34,7 +36,7 @@ fn printed(run: &Run, workload: WorkloadKind) -> String {
 fn printed_with(run: &Run, workload: WorkloadKind, journal: &str) -> String {
     let results = run.check(workload);
     let journal: String = journal.lines().map(|line| format!("{line}\n")).collect();
-    let explanation = results.explain(&nodes(), &run.history, journal.as_bytes()).unwrap();
+    let explanation = results.explain(&nodes(), &run.history, Cursor::new(journal)).unwrap();
     unwrapped(&(summary(&results, &[]) + &explanation.in_words(&[])))
 }
 
@@ -43,7 +45,7 @@ fn explain(run: &Run, workload: WorkloadKind) -> Explanation {
 }
 
 fn explain_with(run: &Run, workload: WorkloadKind, journal: &str) -> Explanation {
-    run.check(workload).explain(&nodes(), &run.history, journal.as_bytes()).unwrap()
+    run.check(workload).explain(&nodes(), &run.history, Cursor::new(journal)).unwrap()
 }
 
 fn nouns(run: &Run, workload: WorkloadKind) -> Vec<&'static str> {

@@ -1,5 +1,6 @@
 //! Tests the explanations of wrong sums.
 
+use std::io::Cursor;
 use std::ops::Range;
 
 use serde_json::{Value as Json, json};
@@ -29,7 +30,7 @@ fn line(id: u64, src: &str, dest: &str, ms: u64, body: Json) -> String {
 }
 
 fn explanation_text(run: &Run, journal: &str) -> String {
-    let explanation = run.check(GCounter).explain(&nodes(), &run.history, journal.as_bytes());
+    let explanation = run.check(GCounter).explain(&nodes(), &run.history, Cursor::new(journal));
     let explanation = explanation.unwrap();
     explanation.in_words(&[])
 }
@@ -551,7 +552,7 @@ fn nodes_share_an_explanation_if_their_sums_and_their_clues_are_the_same() {
         for (node, value) in reads {
             final_read(&mut run, *node, *value);
         }
-        let explanation = run.check(GCounter).explain(&nodes(), &run.history, journal.as_bytes());
+        let explanation = run.check(GCounter).explain(&nodes(), &run.history, Cursor::new(journal));
         let explanation = explanation.unwrap();
         let reads = explanation.of::<WrongRead>().into_iter();
         reads
@@ -580,7 +581,8 @@ fn an_explanation_points_to_its_first_clue_or_else_to_the_read() {
         let mut run = Run::new();
         add(&mut run, 10, 0, 2);
         final_read(&mut run, 1, value);
-        let explanation = run.check(GCounter).explain(&nodes(), &run.history, &b""[..]).unwrap();
+        let explanation =
+            run.check(GCounter).explain(&nodes(), &run.history, std::io::empty()).unwrap();
         let json: Json = serde_json::from_str(&explanation.to_json().to_string()).unwrap();
         assert_eq!(json["reasons"][0]["value"], json!(value));
         explanation.paragraphs(&[]).next().unwrap().at

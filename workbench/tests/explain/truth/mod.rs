@@ -16,6 +16,8 @@ mod replies;
 mod transactions;
 mod values;
 
+use std::io::Cursor;
+
 use runner::cluster::tasks::Program;
 use serde_json::Value as Json;
 use workbench::options::Options;
@@ -67,7 +69,7 @@ fn untrue_of_failure(facts: &Facts, explained: &Explained) -> Vec<String> {
 /// All explanations of a run, and the false statements in them.
 fn verify(run: &JudgedRun) -> (Vec<Explained>, Vec<String>) {
     let (nodes, history) = (&run.info.nodes, &run.recording.history);
-    let explanation = run.results.explain(nodes, history, run.journal.as_bytes()).unwrap();
+    let explanation = run.results.explain(nodes, history, Cursor::new(&run.journal)).unwrap();
     let facts = Facts::read(run);
     let (mut all, mut untrue) = (vec![], vec![]);
     for (reason, paragraph) in

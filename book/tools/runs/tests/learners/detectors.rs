@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 use workbench::options::Options;
-use workbench::shrink::shrink;
+use workbench::shrink::{Effort, shrink};
 use workbench::simulation::judge_run;
 use workbench::sweep::judge_seed;
 use world::plan::scenario::ScenarioFile;
@@ -257,7 +257,7 @@ fn each_bug_shrinks_to_a_run_of_at_most_three_operations_that_correct_servers_pa
     {
         let (name, options) = (wrong.name(), wrong.options());
         let seed = wrong.first_failing(WATCHED).expect(&name).seed;
-        let shrunk = shrink(&wrong.program, &options, seed, |_, _| true).expect(&name);
+        let shrunk = shrink(Effort::Full, &wrong.program, &options, seed, |_| true).expect(&name);
         eprintln!("{name}: seed {seed}, {}", shrunk.case.size());
         assert!(shrunk.case.operations().len() <= 3, "{name}");
         let small = shrunk.options(&options, seed).expect("a scenario");
@@ -283,10 +283,10 @@ fn only_a_restart_before_the_violation_is_offered_as_its_cause() {
     };
     let (late, early) =
         (options(""), options("{ at = 1, kill = 'n1' }, { at = 1.992, start = 'n1' },"));
-    let shrunk = shrink(&never_suspects, &late, 1, |_, _| true).unwrap();
+    let shrunk = shrink(Effort::Full, &never_suspects, &late, 1, |_| true).unwrap();
     for (options, is_offered) in [(late, false), (early, true)] {
         let run = judge_run(never_suspects.clone(), &options, 1).unwrap();
-        let why = shrunk.summed_up(&run).unwrap().why.unwrap().lines.join("\n");
+        let why = shrunk.summarize(&run.finished()).why.unwrap().lines.join("\n");
         assert_eq!(why.contains("last saved"), is_offered, "{why}");
         assert_eq!(why.contains("before `init`"), is_offered, "{why}");
         assert_eq!(run.printed().contains("\nRejected "), is_offered);

@@ -40,7 +40,7 @@ use workbench::Stage;
 use workbench::options::Options;
 use workbench::output::seed_outcome::SeedOutcome;
 use workbench::output::tally::Tally;
-use workbench::shrink::{FailureKind, shrink};
+use workbench::shrink::{Effort, FailureKind, shrink};
 use workbench::simulation::judge_run;
 use workbench::sweep::judge_seed;
 
@@ -185,7 +185,7 @@ impl Solution {
     /// Shrinks the run of `seed`, and returns how many operations remain. Asserts that the shrunk
     /// scenario file fails in the same way.
     fn smallest(&self, seed: u64) -> usize {
-        let shrunk = shrink(&self.program, &self.options(), seed, |_, _| true).unwrap();
+        let shrunk = shrink(Effort::Full, &self.program, &self.options(), seed, |_| true).unwrap();
         let written = shrunk.options(&self.options(), seed).unwrap();
         let failure = match judge_run(self.program.clone(), &written, shrunk.case.seed) {
             Ok(run) => FailureKind::of(&run.results),

@@ -14,7 +14,6 @@ use runner::cluster::tasks::Program;
 use serde_json::{Map, Value, json};
 use tokio::time::Instant;
 use workbench::Stage;
-use workbench::challenge::read_challenges;
 use workbench::options::Options;
 use workbench::sweep::judge_seed;
 
@@ -177,7 +176,7 @@ fn challenges() -> Vec<(String, String, Program)> {
     book_runs::workloads::define_all();
     let flags = |name: &str| Stage::named(name).flags;
     let workload = |name: &str| flags(name).parse::<Options>().unwrap().workload().name();
-    let all = read_challenges(Path::new(env!("CARGO_WORKSPACE_DIR"))).unwrap();
+    let all = book_runs::make::workspace().challenges().unwrap();
     let with_server = |name: String| {
         let mut stages = STAGES.iter().map(|(stage, _)| *stage);
         let stage = stages.clone().find(|stage| *stage == name);

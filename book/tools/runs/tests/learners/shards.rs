@@ -10,7 +10,7 @@ use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 use workbench::options::Options;
-use workbench::shrink::shrink;
+use workbench::shrink::{Effort, shrink};
 use workbench::simulation::judge_run;
 use workbench::sweep::judge_seed;
 use workbench::{Finding, Stage, Verdict};
@@ -250,11 +250,11 @@ fn a_table_that_stays_behind_shrinks_in_a_few_hundred_runs() {
         (mutations::named("shard-dedup-stays"), challenge("shard-dedup", "--reset-races"));
     let seed =
         super::WATCHED.into_iter().find(|seed| !judge_seed(&wrong, &options, *seed).is_valid());
-    let shrunk = shrink(&wrong, &options, seed.unwrap(), |_, _| true).unwrap();
+    let shrunk = shrink(Effort::Full, &wrong, &options, seed.unwrap(), |_| true).unwrap();
     assert!(
         shrunk.runs < 700 && shrunk.case.operations().len() <= 4,
         "{}",
-        shrunk.in_words(0.0, None)
+        shrunk.describe(&shrunk.effort(0.0), None)
     );
 }
 

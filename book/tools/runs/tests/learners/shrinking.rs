@@ -1,6 +1,6 @@
 //! The cost of shrinking: a benchmark on the known-bad consensus and commit servers, and the budget of a sweep.
 
-use workbench::shrink::{shrink, shrink_briefly};
+use workbench::shrink::{Effort, shrink};
 
 use super::consensus::{self, WATCHED, processor_time};
 use super::{Is, commit, solutions};
@@ -13,7 +13,8 @@ fn every_first_failure_is_shrunk() {
     for wrong in consensus::bugs().into_iter().chain(commit::servers(&[Is::Wrong])) {
         let seed = wrong.first_failing(WATCHED).expect("a failing seed").seed;
         let start = processor_time();
-        let shrunk = shrink(&wrong.program, &wrong.options(), seed, |_, _| true).unwrap();
+        let shrunk =
+            shrink(Effort::Full, &wrong.program, &wrong.options(), seed, |_| true).unwrap();
         let time = (processor_time() - start).as_secs_f64();
         let (scenario, operations) = (&shrunk.case.scenario, shrunk.case.operations().len());
         let steps = scenario.timeline().into_iter();
@@ -33,6 +34,7 @@ fn rescheduling_in_vain_does_not_use_up_the_budget_of_a_sweep() {
     let wrong = all.iter().find(|wrong| wrong.name() == "broadcast-3c: sends once").unwrap();
     let flags = "-w broadcast --node-count 3 --rate 200 --time-limit 6 --latency 10 --latency-dist exponential \
         --nemesis partition,pause --nemesis-interval 1";
-    let shrunk = shrink_briefly(&wrong.program, &flags.parse().unwrap(), 1, || true).unwrap();
-    assert!(shrunk.case.operations().len() <= 2, "{}", shrunk.in_words(0.0, None));
+    let shrunk =
+        shrink(Effort::Brief, &wrong.program, &flags.parse().unwrap(), 1, |_| true).unwrap();
+    assert!(shrunk.case.operations().len() <= 2, "{}", shrunk.describe(&shrunk.effort(0.0), None));
 }

@@ -7,7 +7,7 @@ use runner::cluster::tasks::Program;
 use workbench::checkpoint::{Checkpoint, SEEDS};
 use workbench::options::Options;
 use workbench::output::seed_outcome::SeedOutcome;
-use workbench::shrink::shrink;
+use workbench::shrink::{Effort, shrink};
 use workbench::sweep::judge_seed;
 use world::checker::Finding;
 use world::plan::scenario::ScenarioFile;
@@ -57,7 +57,8 @@ impl Miss {
         if !self.outcome.is_shrinkable_checkpoint() {
             return vec![];
         }
-        let shrunk = shrink(server, &self.options, self.outcome.seed, |_, _| true).unwrap();
+        let shrunk =
+            shrink(Effort::Full, server, &self.options, self.outcome.seed, |_| true).unwrap();
         let smallest = shrunk.options(&self.options, self.outcome.seed).unwrap();
         let seed = shrunk.case.seed;
 
@@ -76,7 +77,7 @@ impl Miss {
             }
         }
         if !surprises.is_empty() {
-            surprises.push(shrunk.in_words(0.0, None));
+            surprises.push(shrunk.describe(&shrunk.effort(0.0), None));
         }
         surprises
     }

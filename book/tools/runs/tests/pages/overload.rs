@@ -4,7 +4,7 @@ use book_runs::{policies, servers};
 use runner::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::report::plots::load_plots;
-use workbench::shrink::shrink_briefly;
+use workbench::shrink::{Effort, shrink};
 use workbench::simulation::judge_run;
 use workbench::sweep::judge_seed;
 use workbench::{Finding, Stage};
@@ -102,7 +102,7 @@ fn a_value_in_a_senders_backlog_is_not_presented_as_forgotten() {
 fn a_collapse_shrinks_to_a_run_whose_queue_still_grows() {
     let (program, options) =
         (servers::named("broadcast-3c"), make(COLLAPSE).options("broadcast-3c"));
-    let shrunk = shrink_briefly(&program, &options, 1, || true).unwrap();
+    let shrunk = shrink(Effort::Brief, &program, &options, 1, |_| true).unwrap();
     let small = shrunk.options(&options, 1).unwrap();
     let printed = judge_run(program, &small, shrunk.case.seed).unwrap().printed();
     assert!(printed.contains("of recovery (growing)"), "{printed}");

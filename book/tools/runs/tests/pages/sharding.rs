@@ -4,7 +4,7 @@ use book_runs::make::leave_out_set_up;
 use book_runs::{mutations, servers};
 use workbench::report::message_window::Window;
 use workbench::report::replay::trace;
-use workbench::shrink::shrink;
+use workbench::shrink::{Effort, shrink};
 use workbench::sweep::judge_seed;
 use workbench::{Finding, Verdict};
 use world::time::Time;
@@ -63,7 +63,7 @@ fn each_mutation_shrinks_to_a_run_of_at_most_six_operations_that_the_stage_passe
         let (program, options) = ((mutation.program)(), make(mutation.run).options(mutation.stage));
         let seed = (1..=100).find(|seed| !judge_seed(&program, &options, *seed).is_valid());
         let seed = seed.expect(mutation.name);
-        let shrunk = shrink(&program, &options, seed, |_, _| true).expect(mutation.name);
+        let shrunk = shrink(Effort::Full, &program, &options, seed, |_| true).expect(mutation.name);
         assert!(shrunk.case.operations().len() <= 6, "{}: {}", mutation.name, shrunk.case.size());
         let small = shrunk.options(&options, seed).expect("a scenario");
         let correct = judge_seed(&servers::named(mutation.stage), &small, shrunk.case.seed);

@@ -1,7 +1,7 @@
 //! Every mutation whose run fails shrinks to a handful of operations.
 
 use book_runs::mutations::ALL;
-use workbench::shrink::shrink;
+use workbench::shrink::{Effort, shrink};
 use workbench::sweep::judge_seed;
 use world::checker::Verdict;
 
@@ -39,7 +39,7 @@ fn every_failing_mutation_shrinks_to_at_most_four_operations() {
             (1..=SEEDS).map(|seed| (seed, judge_seed(&program, &options, seed).verdict));
         let decisive = judged.find(|(_, verdict)| *verdict != Some(Verdict::Valid));
         let Some((seed, Some(Verdict::Invalid))) = decisive else { continue };
-        let small = shrink(&program, &options, seed, |_, _| true)
+        let small = shrink(Effort::Full, &program, &options, seed, |_| true)
             .unwrap_or_else(|error| panic!("{}, seed {seed}: {error}", mutation.name));
         let (operations, size) = (small.case.operations().len(), small.case.size());
         assert!(operations <= 4, "{}, seed {seed}: {size}", mutation.name);

@@ -49,7 +49,7 @@ pub(crate) fn process_note(how: &str) -> String {
     format!("--- its process {how} ---")
 }
 
-#[doc(hidden)]
+/// Whether the workbench wrote this line of a log, to say how the node's process ended.
 pub fn is_process_note(line: &str) -> bool {
     line.strip_prefix("--- its process ").is_some_and(has_ended)
 }
@@ -76,25 +76,21 @@ pub fn unreadable_reply(line: &str) -> Option<(&str, &str)> {
 }
 
 /// Parses the line that `common` logs when it rejects a message that needs no reply. Returns the sender and the error.
-#[doc(hidden)]
 pub fn unanswered_rejection(line: &str) -> Option<(&str, &str)> {
     line.strip_prefix("no usable msg_id, so ")?.split_once(" is not sent ")
 }
 
 /// Parses the line that `common` logs for input that is not a message. Returns the reason.
-#[doc(hidden)]
 pub fn unreadable_input(line: &str) -> Option<&str> {
     Some(line.strip_prefix("this line is not a message (")?.split_once("): ")?.0)
 }
 
 /// Whether `common` has rejected a message because the node had no `init` yet.
-#[doc(hidden)]
 pub fn came_before_init(line: &str) -> bool {
     line.contains("came before `init`")
 }
 
 /// Parses the line with which `common` or the standard library reports a panic. Returns the task and the location.
-#[doc(hidden)]
 pub fn panicked(line: &str) -> Option<(&str, &str)> {
     let (task, rest) = line.split_once(" panicked at ")?;
     let location = rest.split(": ").next()?.trim_end_matches(':');
@@ -102,7 +98,6 @@ pub fn panicked(line: &str) -> Option<(&str, &str)> {
 }
 
 /// Parses the line with which `common` logs a claim. Returns its JSON.
-#[doc(hidden)]
 pub fn claim(line: &str) -> Option<&str> {
     line.strip_prefix("claim: ")
 }
@@ -148,7 +143,6 @@ pub(crate) fn happened(when: &str, node: Option<&str>) -> String {
 }
 
 /// The node and the time of a runaway, if its `error` has both.
-#[doc(hidden)]
 pub fn moment_of(error: &str) -> Option<(&str, Time)> {
     let (_, sentence) = error.split_once(&format!("\n\n{HAPPENED}"))?;
     let (when, rest) = sentence.lines().next()?.split_once(AT_NODE)?;

@@ -35,11 +35,9 @@ pub struct Processes {
 
 #[rustfmt::skip]
 impl Processes {
-    pub fn kill(&mut self, _: usize) {}
-    pub fn kill_together(&mut self, _: &[usize]) {}
+    pub fn kill(&mut self, _: &[usize]) {}
     pub fn restart(&mut self, _: usize) -> Result<(), Error> { match self.never {} }
-    pub fn set_paused(&self, _: usize, _: bool) {}
-    pub fn set_paused_together(&self, _: &[usize], _: bool) {}
+    pub fn set_paused(&self, _: &[usize], _: bool) {}
     pub fn starved(&mut self, _: impl Fn(usize) -> bool) -> Duration { match self.never {} }
     pub fn usage(&self, _: Duration, _: Duration) -> Option<Usage> { match self.never {} }
     pub(crate) fn is_short_of_memory(&mut self, _: impl Fn() -> bool) -> bool { match self.never {} }

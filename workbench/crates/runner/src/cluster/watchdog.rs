@@ -40,7 +40,6 @@ pub struct Watchdog {
 
 /// A delay in a run with real processes, caused by the workbench or the machine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Delay {
     /// How long the delay was.
     pub time: Duration,
@@ -112,7 +111,6 @@ impl Watchdog {
     }
 
     /// Calls `init`, in which nodes may reserve memory as they may during a run's set-up.
-    #[doc(hidden)]
     pub fn setting_up(&self, init: impl FnOnce()) {
         self.vitals.allow_reservations();
         init();
@@ -128,7 +126,6 @@ impl Watchdog {
     }
 
     /// Records that one of a node's tasks is about to be polled, or has been polled.
-    #[doc(hidden)]
     pub fn observe(&self, node: usize, is_running: bool) {
         if is_running {
             self.vitals.start_step(node)
@@ -172,7 +169,6 @@ impl Watchdog {
     }
 
     /// If real nodes seem to busy-wait, a paragraph that names them.
-    #[doc(hidden)]
     pub fn busy_waiting(&self) -> Option<String> {
         self.busy_waiting.lock().clone()
     }

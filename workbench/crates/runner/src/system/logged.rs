@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 
 /// A kind of problem that only a node's log shows.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum LoggedProblem {
     /// A panic or an exception. The text tells it from others, and is empty if nothing is known about it.
     Panic(String),
@@ -26,14 +25,4 @@ pub(crate) fn note_problem(problem: LoggedProblem) {
 /// The problems that the nodes of the simulation on this thread have logged.
 pub fn logged_problems() -> BTreeSet<LoggedProblem> {
     LOGGED.with_borrow(BTreeSet::clone)
-}
-
-/// Whether a node of the simulation on this thread has logged a panic.
-pub fn has_node_panicked() -> bool {
-    logged_problems().iter().any(|problem| matches!(problem, LoggedProblem::Panic(_)))
-}
-
-/// Whether a node of the simulation on this thread has logged a reply that it could not deserialise.
-pub fn has_unreadable_reply() -> bool {
-    logged_problems().contains(&LoggedProblem::UnreadableReply)
 }

@@ -6,7 +6,6 @@ use std::sync::{Arc, OnceLock};
 use common::{on_next_panic, own_frames};
 
 /// Clones share the backtrace.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default)]
 pub struct PanicTrace(Arc<OnceLock<Backtrace>>);
 

@@ -29,13 +29,11 @@ pub(crate) fn note_print(node: usize, bytes: &[u8]) {
 }
 
 /// Calls `simulate` so that the nodes' prints reach the simulation, and not the test harness, which knows no nodes.
-#[doc(hidden)]
 pub fn without_test_capture<T: Send>(simulate: impl FnOnce() -> T + Send) -> T {
     if is_intercepted() { intercept::threads::without_capture(simulate) } else { simulate() }
 }
 
 /// The file for the logs of the current test, relative to its workspace, so that the name is the same on every machine.
-#[doc(hidden)]
 pub fn test_log_name() -> PathBuf {
     let package = env::var("CARGO_PKG_NAME").unwrap_or_default();
     let test = thread::current().name().unwrap_or("test").replace("::", "-");
@@ -43,7 +41,6 @@ pub fn test_log_name() -> PathBuf {
 }
 
 /// The whole path of [`test_log_name`]. Creates its folder.
-#[doc(hidden)]
 pub fn test_log_file() -> PathBuf {
     // Cargo starts a test in its package's folder.
     let package = env::current_dir().unwrap_or_default();
@@ -56,7 +53,6 @@ pub fn test_log_file() -> PathBuf {
 }
 
 /// Adding text never allocates, because a node may print when memory has run out.
-#[doc(hidden)]
 pub struct RecentPrints(Mutex<Ring>);
 
 struct Ring {
@@ -65,6 +61,7 @@ struct Ring {
 }
 
 impl RecentPrints {
+    /// Creates a buffer that keeps the last `bytes` bytes.
     pub fn with_capacity(bytes: usize) -> RecentPrints {
         RecentPrints(Mutex::new(Ring {
             bytes: VecDeque::with_capacity(bytes),

@@ -5,7 +5,6 @@ use std::sync::atomic::{AtomicU16, Ordering};
 
 /// A system feature that a simulated node used. The workbench may need to warn the node's author about it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Use {
     /// The node read the wall clock.
     WallClock,

@@ -60,7 +60,6 @@ pub fn hosting(program: &Program, settings: &RunSettings, plan: &Plan) -> Result
 }
 
 /// Like [`hosting`], but also isolates the nodes in a sample of the seeds if the server has any static.
-#[doc(hidden)]
 pub fn hosting_for_seed(
     program: &Program,
     settings: &RunSettings,

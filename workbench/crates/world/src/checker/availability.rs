@@ -79,13 +79,9 @@ pub struct AvailabilityResults {
     pub demanded: Option<Availability>,
 }
 
-/// Compares the fraction of successful operations with the `demanded` availability. Probes don't count.
-pub fn check(history: &History, demanded: Option<Availability>) -> AvailabilityResults {
-    check_excusing(history, demanded, 0)
-}
-
-/// Like [`check`], but doesn't count excused failures as operations. `excused` is the number of such failures.
-pub fn check_excusing(
+/// Compares the fraction of successful operations with the `demanded` availability. Probes don't count, and neither do
+/// the `excused` failures.
+pub fn check(
     history: &History,
     demanded: Option<Availability>,
     excused: usize,

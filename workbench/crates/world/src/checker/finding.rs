@@ -46,4 +46,9 @@ impl Finding {
     pub const INVALID_OUTPUT: Finding = Finding("invalid-output");
     /// Replies that match no request. Late replies don't count.
     pub const UNEXPECTED_REPLIES: Finding = Finding("unexpected-replies");
+
+    /// The finding's name in `results.json`.
+    pub fn name(self) -> &'static str {
+        self.0
+    }
 }

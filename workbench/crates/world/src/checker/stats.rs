@@ -79,13 +79,9 @@ pub struct StatsResults {
 impl StatsResults {
     /// Sets `unreachable`. With `--excuse-outages`, an invalid verdict becomes unknown if outages explain it.
     /// For example, no read succeeded, but every read was sent to a node that was down.
-    pub fn with_unreachable(self, unreachable: Unreachable) -> StatsResults {
-        let by_f = self.by_f.clone();
-        self.with_unreachable_among(unreachable, &|f| by_f[f].count())
-    }
-
-    /// Like [`Self::with_unreachable`]. `count` says how many operations of a kind are not probes.
-    pub(crate) fn with_unreachable_among(
+    ///
+    /// `count` says how many operations of a kind are not probes.
+    pub(crate) fn with_unreachable(
         mut self,
         unreachable: Unreachable,
         count: &dyn Fn(&str) -> usize,

@@ -54,7 +54,6 @@ pub const BYTES: &str = "server-bytes-per-op";
 
 /// The name of the target that limits one key's share of all bytes written to the key-value services. The key with
 /// the largest share is called the *hottest key*.
-#[doc(hidden)]
 pub const HOT_KEY: &str = "hot-key-share";
 
 /// The hottest key's share is checked only if at least this many operations succeeded before the final phase. In a
@@ -107,24 +106,9 @@ pub fn rounded(measured: f64, limit: f64) -> f64 {
     if (rounded <= limit) == (measured <= limit) { rounded } else { measured }
 }
 
-/// Compares the cost of a run with each target that is set. `latencies` are the stable latencies: how long values took
-/// to appear in all later reads. Only the broadcast and set workloads measure them.
-pub fn check(
-    targets: &Targets,
-    stats: &StatsResults,
-    net: &NetResults,
-    latencies: Option<Quantiles>,
-) -> Vec<Target> {
-    compare(
-        targets,
-        net.messages_per_operation(&net.traffic.servers),
-        stats.unexcused_failures(),
-        latencies,
-    )
-}
-
-/// Like [`check`], but ignores the probes and their traffic, and also checks the targets that `history` records.
-pub(crate) fn check_workload(
+/// Compares the cost of a run, without its probes, with each target that is set. `latencies` are the stable latencies:
+/// how long values took to appear in all later reads. Only the broadcast and set workloads measure them.
+pub(crate) fn check(
     targets: &Targets,
     history: &History,
     stats: &StatsResults,

@@ -12,7 +12,6 @@ pub(crate) mod tokens;
 pub mod value;
 
 /// For serde's `skip_serializing_if`.
-#[doc(hidden)]
 pub fn is_zero(count: &usize) -> bool {
     *count == 0
 }

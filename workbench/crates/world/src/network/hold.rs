@@ -6,7 +6,6 @@ use crate::time::Time;
 /// `until` arrive no earlier than `until`. Unlike a partition, a hold loses no messages, so the receiver gets messages
 /// that are long out of date.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Hold {
     /// When the hold starts.
     pub at: Time,

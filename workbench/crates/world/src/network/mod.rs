@@ -136,13 +136,8 @@ impl Network {
         self.conditions.loss = 0.0;
     }
 
-    /// Holds back all new messages from one node to another until `release`.
-    pub fn hold(&mut self, from: usize, to: usize, release: Instant) {
-        self.hold_sent_before(from, to, release, release);
-    }
-
-    /// Like [`Network::hold`], but only for the messages that are sent before `cutoff`.
-    pub fn hold_sent_before(&mut self, from: usize, to: usize, cutoff: Instant, release: Instant) {
+    /// Holds back the messages that one node sends to another before `cutoff`, until `release`.
+    pub fn hold(&mut self, from: usize, to: usize, cutoff: Instant, release: Instant) {
         let link = (Endpoint::Node(from), Endpoint::Node(to));
         self.holds.entry(link).or_default().push(ActiveHold { cutoff, release });
     }

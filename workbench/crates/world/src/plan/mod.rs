@@ -95,7 +95,6 @@ pub struct Plan {
     /// Whether a target limits the messages between servers (`--max-msgs-per-op`).
     pub limits_messages: bool,
     /// The value of that target.
-    #[doc(hidden)]
     pub max_msgs_per_op: Option<f64>,
     /// One key may receive at most this percentage of all bytes written to the services (`--max-key-share`).
     pub max_key_share: Option<u64>,

@@ -14,16 +14,23 @@ pub enum Absence {
     /// The node was down or paused. The outage ends when the node returns or is destroyed.
     Outage(Outage),
     /// A reconfiguration removed the node, and the workbench then destroyed it.
-    Destruction { node: String, at: Time },
+    Destruction {
+        /// The node's name.
+        node: String,
+        /// When it was destroyed.
+        at: Time,
+    },
 }
 
 impl Absence {
+    /// The name of the absent node.
     pub fn node(&self) -> &str {
         match self {
             Absence::Outage(Outage { node, .. }) | Absence::Destruction { node, .. } => node,
         }
     }
 
+    /// When the absence started.
     pub fn start(&self) -> Time {
         match self {
             Absence::Outage(outage) => outage.from,

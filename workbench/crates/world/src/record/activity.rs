@@ -31,7 +31,6 @@ pub const END_OF_RUN: &str = "--- the run is over: the workbench closed this nod
 
 /// One thing that a node did.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Activity<T = Time> {
     /// When it happened. Times during set-up may be negative.
     pub time: T,
@@ -48,7 +47,6 @@ pub struct Activity<T = Time> {
 
 /// What a node did. Texts are excerpts, with invisible characters escaped.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ActivityKind {
     /// The node tried to load a value, but its disk was empty.
     LoadedNothing,
@@ -109,13 +107,11 @@ pub fn without_colours(text: &[u8]) -> Cow<'_, [u8]> {
 }
 
 /// Whether a line of a log continues the previous one, as in the output of `dbg!` or a failed `assert_eq!`.
-#[doc(hidden)]
 pub fn is_continuation(line: &str) -> bool {
     line.is_empty() || line.starts_with([' ', '\t', ']', '}', ')'])
 }
 
 /// Appends a [continuation](is_continuation) to the line that it continues.
-#[doc(hidden)]
 pub fn append_continuation(text: &mut String, line: &str) {
     if !line.trim().is_empty() {
         text.extend([" ", line.trim()]);

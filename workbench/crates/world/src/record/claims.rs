@@ -28,7 +28,6 @@ const MAX_SHOWN_CHARS: usize = 80;
 
 /// A node's statement that a key has a value.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Claim {
     /// What the claim is about: `leader of term 3`.
     pub key: String,
@@ -110,7 +109,6 @@ fn ends_with_marker(text: &[u8]) -> bool {
 
 /// Two claims that give the same key different values.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Conflict {
     /// The key of both claims.
     pub key: String,
@@ -120,7 +118,6 @@ pub struct Conflict {
 
 /// One side of a [`Conflict`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ClaimedValue {
     /// The node that made the claim.
     pub node: String,

@@ -27,7 +27,6 @@ use crate::time::Time;
 
 /// Why an operation was sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Purpose {
     /// The seed or the scenario planned it.
     Planned,
@@ -119,7 +118,6 @@ pub(crate) fn is_unavailability(failure: &Failure) -> bool {
 
 /// The traffic between servers while checks were sending probes. It is recorded only if a target limits the traffic.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ProbeTraffic {
     /// How many messages were sent.
     pub messages: u64,

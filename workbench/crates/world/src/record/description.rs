@@ -8,7 +8,6 @@
 
 use std::panic::catch_unwind;
 
-use serde::Deserialize;
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value as Json, json};
 
@@ -39,16 +38,4 @@ fn complete_description(describe: Describe, body: &RawValue) -> Option<Json> {
         }
     }
     Some(Json::Object(described))
-}
-
-/// The description in a line of the journal, if there is one.
-pub(super) fn of_line(line: &str) -> Option<&RawValue> {
-    #[derive(Deserialize)]
-    struct Described<'a> {
-        #[serde(borrow)]
-        description: &'a RawValue,
-    }
-    // Most lines have no description, and searching is much faster than parsing.
-    let described = line.contains(r#","description":{"#).then(|| serde_json::from_str(line).ok());
-    described.flatten().map(|Described { description }| description)
 }

@@ -318,13 +318,11 @@ impl History {
     }
 
     /// Records `reply`, unless there was an earlier one.
-    #[doc(hidden)]
     pub fn add_reply_to_closed_client(&mut self, reply: ReplyToClosedClient) {
         self.reply_to_closed_client.get_or_insert_with(|| Box::new(reply));
     }
 
     /// The run's first reply to a closed client. It isn't stored with the history.
-    #[doc(hidden)]
     pub fn reply_to_closed_client(&self) -> Option<&ReplyToClosedClient> {
         self.reply_to_closed_client.as_deref()
     }

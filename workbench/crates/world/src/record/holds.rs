@@ -12,12 +12,14 @@ pub const HOLD: &str = "hold";
 
 /// A hold that identifies its nodes by name rather than by index.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct HeldLink {
+    /// When the hold started.
     pub at: Time,
     /// When the messages were released.
     pub until: Time,
+    /// The sender.
     pub from: String,
+    /// The receiver.
     pub to: String,
     /// If set, only messages that were sent before this time were held. It is always earlier than `until`.
     pub sent_before: Option<Time>,
@@ -34,7 +36,6 @@ pub fn record(history: &mut History, hold: &Hold, nodes: &NodeNames) {
 }
 
 /// The holds of a run, ordered by start time.
-#[doc(hidden)]
 pub fn held_links(history: &History) -> Vec<HeldLink> {
     history.nemesis_events().filter_map(parse).collect()
 }

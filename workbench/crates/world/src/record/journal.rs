@@ -1,7 +1,6 @@
 //! The journal: every message of a run, when it was sent, and what became of it.
 
 use std::borrow::Cow;
-use std::fmt::Display;
 use std::io::{self, BufRead, Write};
 
 use serde::{Deserialize, Serialize};
@@ -85,8 +84,7 @@ pub struct Journal {
 /// started. If the network duplicates a message (`--duplicate`), each copy has a separate line.
 ///
 /// One of the fields `delivered`, `dropped`, `lost` and `missed` says what became of the message. If the line has none
-/// of them, the message was still in flight when the run ended. If a message had to wait in its receiver's queue
-/// (`--capacity`), the line ends with the field `queued`: the time at which the message entered the queue.
+/// of them, the message was still in flight when the run ended.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct JournalLine<'a> {
     /// Messages are numbered in the order of sending.
@@ -120,17 +118,12 @@ pub struct JournalLine<'a> {
     /// The body, exactly as its sender wrote it.
     #[serde(borrow)]
     pub body: &'a RawValue,
-}
-
-/// When the message on this line of a journal entered its receiver's queue, if it had to wait.
-pub(super) fn queued_at(line: &str) -> Option<Time> {
-    #[derive(Deserialize)]
-    struct Queued {
-        queued: Time,
-    }
-    // Most runs have no queues, and searching is much faster than parsing.
-    let parsed = line.contains(r#","queued":"#).then(|| serde_json::from_str(line).ok());
-    parsed.flatten().map(|Queued { queued }| queued)
+    /// The server's readable [description] of an opaque body.
+    #[serde(borrow, default, skip_serializing_if = "Option::is_none")]
+    pub description: Option<&'a RawValue>,
+    /// When it entered its receiver's queue, if it had to wait (`--capacity`).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub queued: Option<Time>,
 }
 
 /// Reads a journal, and calls `take` with each line.
@@ -237,18 +230,8 @@ impl Journal {
         }
     }
 
-    /// Records what became of a message.
-    pub fn ended(&mut self, envelope: &Envelope, fate: Fate<Instant>) {
-        self.ended_after_queue(envelope, fate, None);
-    }
-
-    /// Like [`Journal::ended`], for a message that may have waited in its receiver's queue since the time `queued`.
-    pub fn ended_after_queue(
-        &mut self,
-        envelope: &Envelope,
-        fate: Fate<Instant>,
-        queued: Option<Instant>,
-    ) {
+    /// Records what became of a message. If it had to wait in its receiver's queue, `queued` is when it entered.
+    pub fn ended(&mut self, envelope: &Envelope, fate: Fate<Instant>, queued: Option<Instant>) {
         if let Fate::Delivered { .. } = fate {
             self.traffic_of(envelope).into_iter().for_each(|traffic| traffic.received += 1);
         }
@@ -305,23 +288,15 @@ impl Journal {
         queued: Option<Instant>,
     ) {
         let Some((out, nodes)) = &mut self.out else { return };
-        let line = journal_line(envelope, fate, nodes, origin);
+        let described =
+            self.describe.and_then(|describe| description::described(describe, envelope));
+        let line = JournalLine {
+            description: described.as_deref(),
+            queued: queued.map(|queued| Time::between(origin, queued)),
+            ..journal_line(envelope, fate, nodes, origin)
+        };
         self.line.clear();
         let encoded = serde_json::to_writer(&mut self.line, &line).map_err(io::Error::from);
-
-        // Adding a field to `JournalLine` would be a breaking change, so append newer fields to the JSON text.
-        if let Some(describe) = self.describe
-            && let Some(description) = description::described(describe, envelope)
-        {
-            append_field(&mut self.line, "description", &description);
-        }
-        if let Some(queued) = queued {
-            append_field(
-                &mut self.line,
-                "queued",
-                &serde_json::json!(Time::between(origin, queued)),
-            );
-        }
         self.line.push(b'\n');
 
         if let Err(failure) = encoded.and_then(|()| out.write_all(&self.line)) {
@@ -349,6 +324,8 @@ fn journal_line<'a>(
         missed: None,
         duplicate: envelope.disposition == Disposition::Duplicate,
         body: &envelope.body,
+        description: None,
+        queued: None,
     };
 
     match fate {
@@ -362,10 +339,4 @@ fn journal_line<'a>(
         Fate::UnderWay => {}
     }
     line
-}
-
-/// Adds a field to the text of a JSON object, by replacing its closing brace. `json` is the field's value.
-fn append_field(object: &mut Vec<u8>, name: &str, json: &dyn Display) {
-    object.pop();
-    object.extend(format!(r#","{name}":{json}}}"#).bytes());
 }

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 
 /// The name of a run's custom workload, and the result of its checker.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Judgement {
     /// The workload's name.
     pub workload: String,
@@ -15,7 +14,6 @@ pub struct Judgement {
 
 /// Why a checker did not accept a history.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Objection {
     /// The kind of objection.
     pub kind: ObjectionKind,
@@ -28,7 +26,6 @@ pub struct Objection {
 /// The kinds of [`Objection`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum ObjectionKind {
     /// The history violates a property that the checker tests.
     Violation,
@@ -39,7 +36,6 @@ pub enum ObjectionKind {
     /// The checker panicked.
     CheckerPanic,
     /// The checker had nothing to judge. This is only a warning.
-    #[doc(hidden)]
     Untested,
 }
 
@@ -50,7 +46,6 @@ impl Judgement {
     }
 
     /// The objection, unless it is only a warning.
-    #[doc(hidden)]
     pub fn rejection(&self) -> Option<&Objection> {
         self.objection.as_ref().filter(|objection| objection.kind != ObjectionKind::Untested)
     }

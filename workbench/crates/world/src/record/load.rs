@@ -14,7 +14,7 @@ use std::io::{self, BufRead};
 
 use serde::Serialize;
 
-use super::journal::{Fate, queued_at};
+use super::journal::Fate;
 use super::message::{Message, MessageRef, read_with_lines};
 use crate::compact::IndexMap;
 use crate::endpoint::Endpoint;
@@ -24,7 +24,6 @@ use crate::time::Time;
 
 /// The times of one message.
 #[derive(Debug, Clone, Copy, Serialize)]
-#[non_exhaustive]
 pub struct Transit {
     /// The message's ID in the journal.
     pub id: u64,
@@ -46,7 +45,6 @@ impl Transit {
 
 /// One attempt of a request.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct Attempt {
     /// The request.
     pub request: Transit,
@@ -67,7 +65,6 @@ impl Attempt {
 
 /// All attempts of one request between servers.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct AttemptSeries {
     /// The sender and the receiver.
     pub link: (Endpoint, Endpoint),
@@ -94,16 +91,16 @@ impl Load {
     /// Fails if `journal` cannot be read, or is not a journal.
     pub fn read(nodes: &NodeNames, journal: &mut dyn BufRead) -> io::Result<Load> {
         let mut load = Load::default();
-        read_with_lines(nodes, journal, &mut |message, line, text| {
+        read_with_lines(nodes, journal, &mut |message, line| {
             // Attempts are compared by the body that was sent, not by its description.
-            load.add(Message { body: line.body, ..message }, queued_at(text));
+            load.add(Message { body: line.body, ..message });
         })?;
         Ok(load)
     }
 
-    /// Adds a message that entered its receiver's queue at the time `queued`.
-    pub fn add(&mut self, message: MessageRef, queued: Option<Time>) {
-        let Message { id, src, dest, sent, fate, .. } = message;
+    /// Adds a message of the run.
+    pub fn add(&mut self, message: MessageRef) {
+        let Message { id, src, dest, sent, fate, queued, .. } = message;
         let transit = Transit { id, sent, queued, fate };
         if let Endpoint::Node(node) = dest {
             self.arrivals.push((node, transit));

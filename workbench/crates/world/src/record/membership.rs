@@ -17,7 +17,6 @@ pub const MEMBERSHIP: &str = "membership";
 /// Something that happened to the set of members. Nodes are identified by name.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "event", rename_all = "kebab-case")]
-#[non_exhaustive]
 #[expect(missing_docs, reason = "the variants explain their fields")]
 pub enum MembershipEvent {
     /// The run starts with these members.
@@ -50,7 +49,6 @@ pub fn membership_events(history: &History) -> Vec<(Time, MembershipEvent)> {
 
 /// A request for new members, and what became of it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct MembershipChange {
     /// When the request was first sent.
     pub from: Time,
@@ -64,7 +62,6 @@ pub struct MembershipChange {
 
 /// The initial members of a run, and the requests for new members.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct MembershipHistory {
     /// The members at the start of the run.
     pub initial: Vec<String>,

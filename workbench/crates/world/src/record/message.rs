@@ -4,8 +4,7 @@ use std::io::{self, BufRead};
 
 use serde_json::value::RawValue;
 
-use super::description;
-use super::journal::{Fate, JournalLine, queued_at};
+use super::journal::{Fate, JournalLine};
 use crate::endpoint::Endpoint;
 use crate::json::fields::Fields;
 use crate::json::file::read_lines;
@@ -27,6 +26,8 @@ pub struct Message<Body = Box<RawValue>> {
     pub fate: Fate,
     /// Whether this is the extra copy of a message that the network duplicated (`--duplicate`).
     pub duplicate: bool,
+    /// When it entered its receiver's queue, if it had to wait (`--capacity`).
+    pub queued: Option<Time>,
     /// A readable description of the body, if the server provides one. Otherwise, the original body.
     pub body: Body,
 }
@@ -35,7 +36,7 @@ pub struct Message<Body = Box<RawValue>> {
 pub type MessageRef<'a> = Message<&'a RawValue>;
 
 /// Calls `take` with each message of a journal, in the order in which the messages were delivered or dropped. Skips
-/// messages with an unknown sender or receiver. A server may provide a readable [description] of
+/// messages with an unknown sender or receiver. A server may provide a readable [description](super::description) of
 /// an opaque message, such as encoded bytes. The description then replaces the body.
 ///
 /// Fails if `journal` cannot be read, or is not a journal.
@@ -44,31 +45,23 @@ pub fn read_messages(
     journal: &mut dyn BufRead,
     take: &mut dyn FnMut(MessageRef),
 ) -> io::Result<()> {
-    read_with_lines(nodes, journal, &mut |message, _, _| take(message))
+    read_with_lines(nodes, journal, &mut |message, _| take(message))
 }
 
-/// Like [`read_messages`], but also passes the time at which each message entered its receiver's queue, if it had to wait.
-pub fn read_with_queue_times(
-    nodes: &NodeNames,
-    journal: &mut dyn BufRead,
-    take: &mut dyn FnMut(MessageRef, Option<Time>),
-) -> io::Result<()> {
-    read_with_lines(nodes, journal, &mut |message, _, text| take(message, queued_at(text)))
-}
-
-/// Calls `take` with each message, its parsed line, and that line's text.
+/// Calls `take` with each message and its line.
 pub(crate) fn read_with_lines(
     nodes: &NodeNames,
     journal: &mut dyn BufRead,
-    take: &mut dyn FnMut(MessageRef, &JournalLine, &str),
+    take: &mut dyn FnMut(MessageRef, &JournalLine),
 ) -> io::Result<()> {
     read_lines(journal, |text| {
         let line: JournalLine = serde_json::from_str(text)?;
         if let (Some(src), Some(dest)) = (nodes.endpoint(&line.src), nodes.endpoint(&line.dest)) {
-            let (id, sent, duplicate) = (line.id, line.sent, line.duplicate);
-            let body = description::of_line(text).unwrap_or(line.body);
-            let message = Message { id, src, dest, sent, fate: line.fate(), duplicate, body };
-            take(message, &line, text);
+            let JournalLine { id, sent, duplicate, queued, .. } = line;
+            let body = line.description.unwrap_or(line.body);
+            let message =
+                Message { id, src, dest, sent, fate: line.fate(), duplicate, queued, body };
+            take(message, &line);
         }
         Ok(())
     })
@@ -96,7 +89,7 @@ impl MessageRef<'_> {
 
     /// Copies the body, so that the message can outlive the line.
     pub fn kept(self) -> Message {
-        let Message { id, src, dest, sent, fate, duplicate, body } = self;
-        Message { id, src, dest, sent, fate, duplicate, body: body.to_owned() }
+        let Message { id, src, dest, sent, fate, duplicate, queued, body } = self;
+        Message { id, src, dest, sent, fate, duplicate, queued, body: body.to_owned() }
     }
 }

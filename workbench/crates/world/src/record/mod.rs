@@ -1,14 +1,11 @@
 //! The record of a run: its operations, messages and faults, and what each node logged, stored and reported.
 
-#[doc(hidden)]
 pub mod absences;
 pub mod activity;
 pub mod bytes;
 pub mod claims;
-#[doc(hidden)]
 pub mod classification;
 pub mod clocks;
-#[doc(hidden)]
 pub mod closed_client;
 pub mod description;
 pub mod final_reader;

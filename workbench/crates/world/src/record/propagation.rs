@@ -55,20 +55,13 @@ impl Propagation {
         }
     }
 
-    /// Records that a message from another node or from a service was delivered to `node`.
-    pub fn delivered(&mut self, body: &RawValue, node: usize, time: Time) {
-        self.receive(None, body, node, time);
-    }
-
-    /// Like [`Propagation::delivered`], but `node` can still reject the message with a reply to `src`.
-    pub fn delivered_from(&mut self, src: Endpoint, body: &RawValue, node: usize, time: Time) {
-        if self.lacks_any(node) || self.receipts[node].has_rejected {
-            self.receive(Some(src), body, node, time);
+    /// Records that a message from another node or from a service was delivered to `node`. The node can still reject
+    /// the message with a reply to `src`.
+    pub fn delivered(&mut self, src: Endpoint, body: &RawValue, node: usize, time: Time) {
+        if !self.lacks_any(node) && !self.receipts[node].has_rejected {
+            return;
         }
-    }
-
-    fn receive(&mut self, src: Option<Endpoint>, body: &RawValue, node: usize, time: Time) {
-        let request = src.zip(find_values(body, &mut self.carried));
+        let request = find_values(body, &mut self.carried).map(|id| (src, id));
         for index in 0..self.carried.len() {
             self.reached(node, Receipt { value: self.carried[index], time, request });
         }
@@ -149,11 +142,6 @@ impl Propagation {
         self.values.get(value).map(|reach| reach.started)
     }
 
-    /// How many nodes have the value.
-    pub fn reach(&self, value: usize) -> usize {
-        self.values.get(value).map_or(0, |reach| reach.nodes.count_ones(..))
-    }
-
     /// When the value reached the last node, or `None` if some node never received it.
     pub fn complete(&self, value: usize) -> Option<Time> {
         self.values.get(value)?.complete
@@ -199,12 +187,12 @@ mod tests {
         let copy = to_raw_value(&json!({"message": 0})).unwrap();
         let mut propagation = Propagation::new(3);
         propagation.broadcast(0, 1, at(10));
-        propagation.delivered(&copy, 0, at(11));
+        propagation.delivered(Endpoint::Node(0), &copy, 0, at(11));
         assert_eq!(propagation.complete(0), None);
         assert_eq!(propagation.converged_after(at(0)), None);
-        propagation.delivered(&copy, 0, at(12));
-        propagation.delivered(&copy, 2, at(15));
-        propagation.delivered(&copy, 2, at(16));
+        propagation.delivered(Endpoint::Node(0), &copy, 0, at(12));
+        propagation.delivered(Endpoint::Node(0), &copy, 2, at(15));
+        propagation.delivered(Endpoint::Node(0), &copy, 2, at(16));
         assert_eq!(propagation.complete(0), Some(at(15)), "later copies change nothing");
         assert_eq!(
             propagation.converged_after(at(5)),
@@ -228,12 +216,12 @@ mod tests {
         };
         let mut propagation = Propagation::new(2);
         propagation.broadcast(0, 0, at(0));
-        propagation.delivered_from(n0, &copy(1), 1, at(10));
+        propagation.delivered(n0, &copy(1), 1, at(10));
         propagation.sent(n1, n0, &error(1, 11));
         assert_eq!(propagation.complete(0), None);
 
         for (id, time) in [(2, 20), (3, 30), (3, 31)] {
-            propagation.delivered_from(n0, &copy(id), 1, at(time));
+            propagation.delivered(n0, &copy(id), 1, at(time));
         }
         propagation.sent(n1, n0, &error(2, 11));
         assert_eq!(propagation.complete(0), Some(at(30)), "the next copy counts instead");
@@ -252,8 +240,8 @@ mod tests {
             propagation.dropped(&copy(value), 0);
         }
         propagation.dropped(&copy(7), 0);
-        propagation.delivered(&copy(0), 1, at(5));
-        propagation.delivered(&copy(1), 1, at(11));
+        propagation.delivered(Endpoint::Node(0), &copy(0), 1, at(5));
+        propagation.delivered(Endpoint::Node(0), &copy(1), 1, at(11));
         assert_eq!(propagation.dropped_by(0, Some(at(10))), (3, 1));
         assert_eq!(propagation.dropped_by(0, Some(at(11))), (3, 1), "at the heal is too late");
         assert_eq!(propagation.dropped_by(0, None), (3, 2));

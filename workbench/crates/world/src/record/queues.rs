@@ -9,7 +9,6 @@ use crate::time::Time;
 /// The nodes' queues at the end of the recovery.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub struct Queues {
     /// How many messages each node handles per second.
     pub capacity: u32,
@@ -22,7 +21,6 @@ pub struct Queues {
 /// One node's queue.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub struct QueueState {
     /// How many messages are waiting.
     pub length: usize,
@@ -37,7 +35,6 @@ pub struct QueueState {
 
 /// How a queue's length changed during the second half of the recovery. A greater value is worse.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Trend {
     /// It fell by more than a second of work.
     Draining,

@@ -1,8 +1,5 @@
 //! Everything that was recorded during a run. This is the input of the checks.
 
-use std::sync::OnceLock;
-
-use crate::compat::recording::EarlierFields;
 use crate::network::delays::Delay;
 use crate::network::faults::MessageFaults;
 use crate::record::history::History;
@@ -32,8 +29,6 @@ pub struct Recording {
     pub invalid_output: InvalidOutput,
     /// Replies that match no request. Late replies to timed-out requests don't count as unexpected.
     pub unexpected_replies: InvalidOutput,
-    /// Copies of some fields under their old names, for compatibility with earlier releases. Created on first use.
-    pub earlier: OnceLock<EarlierFields>,
 }
 
 impl Recording {

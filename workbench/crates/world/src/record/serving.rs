@@ -15,7 +15,6 @@ use crate::time::Time;
 /// Who must serve clients once the faults have ended.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum MustServe {
     /// Every node must complete each kind of operation.
     EveryNode,
@@ -29,7 +28,6 @@ pub enum MustServe {
 /// What a run required after its faults, and what its probes found.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub struct ServingRecord {
     /// Who had to serve.
     pub must_serve: MustServe,
@@ -49,7 +47,6 @@ pub struct ServingRecord {
 /// The outcome of the requests that tested whether the nodes serve.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub struct ServingProbes {
     /// The index of the first probe in [`History::operations`].
     pub first: usize,
@@ -83,8 +80,8 @@ impl Measurement for ServingRecord {
 
 /// The planned operations that were never sent, because all clients were still waiting for replies.
 #[derive(Debug, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Unsent {
+    /// How many there are.
     pub count: usize,
     /// When the main phase ended.
     pub until: Time,

@@ -76,7 +76,6 @@ impl<T: Ord> Track<T> {
 /// Which part of a node's state a track records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum StateKind {
     /// The object that the server's `show` method returns.
     Shown,
@@ -90,7 +89,6 @@ pub enum StateKind {
 
 /// Identifies a message. If the network duplicated the message, this also says which of the two copies is meant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MessageCopy {
     /// The message's ID in the journal.
     pub id: u64,
@@ -108,7 +106,6 @@ impl MessageCopy {
 
 /// One part of a node's state over time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct NodeTrack {
     /// The node's index.
     pub node: usize,

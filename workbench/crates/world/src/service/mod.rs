@@ -10,7 +10,6 @@ mod lww_kv;
 mod seq_kv;
 
 use std::fmt;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
@@ -67,7 +66,7 @@ impl Service {
     }
 }
 
-trait StateMachine: fmt::Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
+trait StateMachine: fmt::Debug + Send + Sync {
     /// Applies a request from `src`, and returns the reply. Returns `None` for an unknown `type`.
     fn answer(&mut self, src: &str, request: &Fields) -> Option<Reply>;
 

@@ -7,8 +7,6 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::Request;
-#[doc(hidden)]
-pub use crate::compat::Misfit;
 use crate::excerpt::excerpt;
 use crate::json::fields::{Fields, is_whole_number, raw, string, value_in_words};
 use crate::json::value::{JsonValue, plain_string};
@@ -56,7 +54,6 @@ pub type NextStep = Result<ClientStep, (Kind, Failure)>;
 
 /// Where and when a client sends a request, and how long it waits for the reply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Route {
     /// The index of the receiving node.
     pub node: usize,

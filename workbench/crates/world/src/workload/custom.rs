@@ -6,7 +6,6 @@
 
 use std::fmt::Debug;
 use std::io::{self, BufRead};
-use std::panic::RefUnwindSafe;
 
 use serde::Serialize;
 use serde_json::Value as Json;
@@ -32,7 +31,7 @@ const MAX_MESSAGE_CHARS: usize = 600;
 const MAX_BODY_CHARS: usize = 200;
 
 /// A workload that a user has defined.
-pub trait CustomWorkload: Workload + Debug + RefUnwindSafe {
+pub trait CustomWorkload: Workload + Debug {
     /// Runs the user's checker. Returns `None` if the checker accepts the history.
     fn judge(
         &self,

@@ -16,7 +16,6 @@ use crate::time::Time;
 
 /// A history from another tool.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct ImportedHistory {
     /// The names of the nodes or, if the file names none, of the processes.
     pub nodes: NodeNames,
@@ -40,7 +39,6 @@ impl ImportedHistory {
 
 /// How much work to spend on an imported history.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Effort {
     /// The step limit for each search, if the user has set one.
     pub max_steps: Option<u64>,
@@ -67,7 +65,6 @@ impl Effort {
 
 /// What a checker has established about an imported history.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Conclusion {
     /// Valid or invalid only if the checker had something to judge, and finished.
     pub verdict: Verdict,

@@ -44,8 +44,6 @@ pub use shown_offset::{OffsetContent, ReadOffsets, ShownOffset};
 pub use txn::check_imported as check_imported_transactions;
 pub use unique_ids::{DuplicatedId, Issued, UniqueIdsResults};
 
-#[doc(hidden)]
-pub use crate::compat::{Misfit, values};
 use crate::edn::Edn;
 use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
@@ -154,12 +152,6 @@ pub trait Workload: Sync {
     /// "3 runs with unseen" into "3 runs with unseen messages". Omit a name if it already reads well in that sentence.
     fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
         &[]
-    }
-
-    /// Whether an operation's result repeats its argument and fills in the values that were read. For example, the
-    /// argument `[7, null]` may have the result `[7, 3]`.
-    fn results_repeat_requests(&self) -> bool {
-        false
     }
 
     /// Parses a result of operation `f` from `history.json`. Returns `None` if the result is invalid.

@@ -121,9 +121,4 @@ impl WorkloadOptions {
     pub fn min_txn_length(&self) -> u32 {
         self.min_txn_length.unwrap_or(1)
     }
-
-    /// The step limit for one key's linearizability search, without the default's allowance for each operation.
-    pub fn max_search_steps(&self) -> u64 {
-        self.max_search_steps.unwrap_or(1_000_000)
-    }
 }

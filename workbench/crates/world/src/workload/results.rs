@@ -3,12 +3,11 @@
 use std::any::Any;
 use std::borrow::Cow;
 use std::fmt;
-use std::io::{self, BufRead, Cursor, Seek};
+use std::io::{self, BufRead, Seek};
 use std::ops::Deref;
 use std::sync::Arc;
 
 use super::checks::answers::Answers;
-#[doc(hidden)]
 pub use super::checks::answers::MIN_OPERATIONS;
 use super::checks::disk_overhead::DiskOverhead;
 use super::checks::downtime::Downtime;
@@ -179,7 +178,6 @@ pub fn check(input: &Input) -> Results {
 
 /// Like [`check`], for a run with a liveness check but without churn. The verdict is unknown if the probes are the
 /// only evidence for some kind of operation, unless faults can explain that.
-#[doc(hidden)]
 pub fn check_without_churn(input: &Input) -> Results {
     check_with(|workload, judged| workload.check(judged), input).requiring_evidence(input, true)
 }
@@ -231,8 +229,7 @@ fn check_with(
     };
 
     let unreachable = Unreachable::find(history, nodes, input.targets.excuse_outages);
-    let availability =
-        availability::check_excusing(history, input.availability, unreachable.excused());
+    let availability = availability::check(history, input.availability, unreachable.excused());
     let liveness = Liveness::check(history);
     let stats = check_stats(input, unreachable, liveness.is_some());
 
@@ -246,7 +243,7 @@ fn check_with(
 
     let net = net::check(history, input.traffic);
     let latencies = workload.values().and_then(|values| values.set_full.stable_latencies);
-    let targets = targets::check_workload(&input.targets, history, &stats, &net, latencies);
+    let targets = targets::check(&input.targets, history, &stats, &net, latencies);
 
     let mut results = Results {
         stats,
@@ -285,7 +282,7 @@ fn check_stats(input: &Input, unreachable: Unreachable, has_liveness_check: bool
     let stats = stats::check(input.history, |kind| {
         !has_liveness_check && input.workload().must_succeed(kind) && !excused.contains(&kind)
     });
-    stats.with_unreachable_among(unreachable, &|kind| count_completed(input.history, kind))
+    stats.with_unreachable(unreachable, &|kind| count_completed(input.history, kind))
 }
 
 /// How many of the workload's operations of this `kind` have completed, with any outcome.
@@ -350,7 +347,7 @@ impl Results {
     /// Explains the violations in a run, using its history and its journal (the record of every message).
     ///
     /// Fails if the journal cannot be read, or is not a journal.
-    pub fn explain_stored(
+    pub fn explain(
         &self,
         nodes: &NodeNames,
         history: &History,
@@ -409,18 +406,6 @@ impl Results {
         self.targets
             .iter()
             .find(|target| target.name == name && target.verdict() == Verdict::Invalid)
-    }
-
-    /// Like [`Self::explain_stored`], for a journal that can be read only once.
-    pub fn explain(
-        &self,
-        nodes: &NodeNames,
-        history: &History,
-        mut journal: impl BufRead,
-    ) -> io::Result<Explanation> {
-        let mut text = vec![];
-        journal.read_to_end(&mut text)?;
-        self.explain_stored(nodes, history, Cursor::new(text))
     }
 
     /// The finding that makes the run invalid, if it is. The workload's findings take priority.

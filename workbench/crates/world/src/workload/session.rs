@@ -87,19 +87,16 @@ pub trait Session {
     }
 
     /// Requests that test the kinds which `probe_of_each_kind` omits, for a node that has had no final operation.
-    #[doc(hidden)]
     fn probes_of_final_kinds(&self) -> Vec<Request> {
         vec![]
     }
 
     /// Whether the checker can judge the serving check's probes. Most checkers need the final operations to come last.
-    #[doc(hidden)]
     fn can_judge_probes(&self) -> bool {
         self.final_operations().is_none()
     }
 
     /// Whether a correct server may keep refusing a probe or a final request because of its data.
-    #[doc(hidden)]
     fn may_keep_refusing(&self) -> bool {
         false
     }

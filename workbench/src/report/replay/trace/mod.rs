@@ -171,7 +171,7 @@ pub fn trace(message_window: &MessageWindow) -> String {
     };
 
     trace.add_contents(&messages, &services);
-    trace.add_fates(message_window, &messages, to.max(last_event));
+    trace.add_fates(&messages, to.max(last_event));
     if info.workload.values().is_some() {
         trace.add_values(message_window, &messages);
     }
@@ -221,7 +221,7 @@ impl<'a> Trace<'a> {
 
     /// Fills in `ended`, `flight`, `queued`, `fate` and `duplicates`, which say what became of each message. A message
     /// that is still under way ends at `end`.
-    fn add_fates(&mut self, message_window: &MessageWindow, messages: &[&Message], end: Time) {
+    fn add_fates(&mut self, messages: &[&Message], end: Time) {
         let mut end_times = vec![];
         let mut duplicates = vec![];
         for (index, message) in messages.iter().enumerate() {
@@ -229,7 +229,7 @@ impl<'a> Trace<'a> {
             end_times.push(ended);
             self.flight.push((ended - units(message.sent)).max(0));
             self.fate.push(letter(message.fate));
-            if let Some(queued) = message_window.queued_at(message) {
+            if let Some(queued) = message.queued {
                 self.queued.push((index, ended - units(queued)));
             }
             if message.duplicate {

@@ -10,7 +10,7 @@ use book_runs::mutations;
 use book_runs::servers::named;
 use runner::cluster::tasks::Program;
 use workbench::options::Options;
-use workbench::shrink::shrink;
+use workbench::shrink::{Effort, shrink};
 use workbench::simulation::judge_run;
 use workbench::sweep::judge_seed;
 use world::checker::Verdict;
@@ -159,7 +159,8 @@ fn bugs_that_need_a_race_or_a_late_message_shrink_to_a_few_steps() {
     ] {
         let wrong = server(name);
         let seed = wrong.first_failing(WATCHED).expect("a failing seed").seed;
-        let case = shrink(&wrong.program, &wrong.options(), seed, |_, _| true).unwrap().case;
+        let case =
+            shrink(Effort::Full, &wrong.program, &wrong.options(), seed, |_| true).unwrap().case;
         assert!(
             case.operations().len() + case.scenario.faults.iter().count() <= 5,
             "{name}: {case:?}"
@@ -177,8 +178,9 @@ fn a_rare_anomaly_shrinks_to_the_same_anomaly() {
     // Few seeds have such an anomaly, so the flags are fixed here, and don't follow the challenge.
     let flags = "-w txn-list-append --node-count 5 --concurrency 120n --time-limit 10 --rate 60 --latency 5 \
         --latency-dist spiky --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5";
-    let shrunk = shrink(&wrong.program, &flags.parse().unwrap(), 62, |_, _| true).unwrap();
-    let text = shrunk.in_words(0.0, None);
+    let shrunk =
+        shrink(Effort::Full, &wrong.program, &flags.parse().unwrap(), 62, |_| true).unwrap();
+    let text = shrunk.describe(&shrunk.effort(0.0), None);
     assert!(text.starts_with("lost-update") && !text.contains("originally"), "{text}");
     assert!(shrunk.case.operations().len() <= 4, "{text}");
 }
@@ -243,8 +245,8 @@ fn a_failure_among_many_late_requests_shrinks_to_a_small_run() {
     let wrong = server("commit-record: a read-only transaction skips the record");
     let seed = wrong.first_failing(WATCHED).expect("a failing seed").seed;
     assert!(wrong.options().for_seed(seed).introduction().contains("late request"));
-    let shrunk = shrink(&wrong.program, &wrong.options(), seed, |_, _| true).unwrap();
-    let text = shrunk.in_words(0.0, None);
+    let shrunk = shrink(Effort::Full, &wrong.program, &wrong.options(), seed, |_| true).unwrap();
+    let text = shrunk.describe(&shrunk.effort(0.0), None);
     assert!(shrunk.case.operations().len() <= SMALL, "{text}");
     assert!(text.starts_with("G-single") && text.contains("(originally G-nonadjacent"), "{text}");
 }

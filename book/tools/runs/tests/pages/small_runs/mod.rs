@@ -10,7 +10,7 @@ use workbench::Stage;
 use workbench::options::Options;
 use workbench::report::message_window::Message;
 use workbench::report::replay::trace;
-use workbench::shrink::{Shrunk, shrink};
+use workbench::shrink::{Effort, Shrunk, shrink};
 use workbench::simulation::{JudgedRun, judge_run};
 use world::checker::Finding;
 use world::plan::scenario::ScenarioFile;
@@ -73,11 +73,12 @@ fn five_tries() -> Program {
 pub fn shrunk(program: &Program, command: &str) -> (Shrunk, JudgedRun, String) {
     let make = make(&command.replace("make shrink", "make simulate"));
     let (options, seed) = (make.options(make.module()), make.seed());
-    let shrunk = shrink(program, &options, seed, |_, _| true);
+    let shrunk = shrink(Effort::Full, program, &options, seed, |_| true);
     let shrunk = shrunk.unwrap_or_else(|error| panic!("{command}: {error}"));
     let small = shrunk.options(&options, seed).expect("a scenario");
     let run = judge_run(program.clone(), &small, shrunk.case.seed).expect("a verdict");
-    let printed = shrunk.in_words(0.0, Some(&run)).trim_end().to_owned() + "\n";
+    let printed =
+        shrunk.describe(&shrunk.effort(0.0), Some(&run.finished())).trim_end().to_owned() + "\n";
     (shrunk, run, printed)
 }
 

@@ -257,13 +257,8 @@ impl Processes {
         self.first_limit + node as u64
     }
 
-    /// See [`Cluster::kill`](super::Cluster::kill).
-    pub fn kill(&mut self, node: usize) {
-        self.kill_together(&[node]);
-    }
-
     /// Kills nodes and waits for all their processes to exit, which releases their file locks.
-    pub(super) fn kill_together(&mut self, nodes: &[usize]) {
+    pub(super) fn kill(&mut self, nodes: &[usize]) {
         nodes.iter().for_each(|&node| self.nodes[node].expect_kill());
         let marks = self.marks(nodes);
         marks.kill();
@@ -285,12 +280,7 @@ impl Processes {
         Ok(())
     }
 
-    /// See [`Cluster::set_paused`](super::Cluster::set_paused).
-    pub fn set_paused(&self, node: usize, is_paused: bool) {
-        self.set_paused_together(&[node], is_paused);
-    }
-
-    pub(super) fn set_paused_together(&self, nodes: &[usize], is_paused: bool) {
+    pub(super) fn set_paused(&self, nodes: &[usize], is_paused: bool) {
         self.marks(nodes).signal(if is_paused { Signal::STOP } else { Signal::CONT });
     }
 

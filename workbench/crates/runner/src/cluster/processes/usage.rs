@@ -13,7 +13,6 @@ use super::open_files;
 
 /// A run's resource usage during one short time window. Usage is measured only after the nodes are set up.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Usage {
     /// How many processors the nodes and the event loop kept busy, on average.
     pub processors: f64,
@@ -27,7 +26,6 @@ pub struct Usage {
 
 /// The resources that are still available to this process and its children.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Limits {
     /// The number of processors, taking a container's CPU quota into account.
     pub processors: u64,

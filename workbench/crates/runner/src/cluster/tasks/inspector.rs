@@ -36,7 +36,6 @@ const PROBING_CLIENT: &str = "c1000000";
 
 /// How a simulation records the nodes' state. If it doesn't record messages, it doesn't record state either.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub enum Inspection {
     /// No state.
     Off,

@@ -20,7 +20,6 @@ mod symbols;
 
 use std::fmt;
 use std::future::poll_fn;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
@@ -69,11 +68,6 @@ pub struct Tasks {
     /// Leftover `src` and `dest` strings from earlier messages. `deliver` reuses them to avoid allocating.
     spare_names: Vec<[String; 2]>,
 }
-
-// `Tasks` must stay unwind-safe for backward compatibility. It is safe, because a panic in the caller can't interrupt a
-// node's task. We implement the traits by hand because `dyn Fn` and `dyn Storage` don't implement them.
-impl UnwindSafe for Tasks {}
-impl RefUnwindSafe for Tasks {}
 
 /// A node, and the state that survives its restarts.
 struct NodeTask {

@@ -110,7 +110,6 @@ impl Program {
     }
 
     /// A copy that records whether its nodes call `tokio::spawn`. The copy starts with a new, empty `uses` set.
-    #[doc(hidden)]
     pub fn finding_stray_tasks(&self) -> Program {
         Program { finds_stray_tasks: true, uses: Uses::default(), ..self.clone() }
     }
@@ -132,7 +131,6 @@ impl Program {
 
     /// A copy whose nodes get their messages through `filter`. The filter returns the message to deliver, if any, and
     /// can answer in the node's place. Tests use this to sabotage a correct server.
-    #[doc(hidden)]
     pub fn filtered(
         &self,
         filter: impl Fn(Message, &dyn Fn(Output)) -> Option<Message> + Send + Sync + 'static,
@@ -149,7 +147,6 @@ impl Program {
     }
 
     /// A copy whose nodes' output passes through `alter`. Tests use this to sabotage a correct server.
-    #[doc(hidden)]
     pub fn altered(&self, alter: impl Fn(Output) -> Output + Send + Sync + 'static) -> Program {
         let (start, alter) = (self.start.clone(), Arc::new(alter));
         let start = Arc::new(move |outbox: Outbox, seed| {
@@ -176,25 +173,21 @@ impl Program {
     }
 
     /// Whether the nodes run in processes of their own.
-    #[doc(hidden)]
     pub fn has_processes(&self) -> bool {
         self.has_processes
     }
 
     /// Whether the nodes run on runtimes of their own.
-    #[doc(hidden)]
     pub fn has_runtimes(&self) -> bool {
         self.has_runtimes
     }
 
     /// A copy that runs no trials before a simulation, because their result is already known.
-    #[doc(hidden)]
     pub fn without_trials(&self, has_runtimes: bool) -> Program {
         Program { server: None, has_runtimes, ..self.clone() }
     }
 
     /// A copy that keeps the backtrace of a recorded run's first panic in `trace`.
-    #[doc(hidden)]
     pub fn tracing_panics(&self, trace: &PanicTrace) -> Program {
         Program { panic_trace: Some(trace.clone()), ..self.clone() }
     }

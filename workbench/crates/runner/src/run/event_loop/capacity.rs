@@ -109,7 +109,7 @@ impl EventLoop<'_> {
     pub(super) fn drop_queue(&mut self, node: usize, fate: Fate<Instant>) {
         for (queued, envelope) in std::mem::take(&mut self.queues[node].waiting) {
             self.message_limits.arrived(&envelope);
-            self.journal.ended_after_queue(&envelope, fate, Some(queued));
+            self.journal.ended(&envelope, fate, Some(queued));
         }
         let now = self.now();
         self.queues[node].measure(now);

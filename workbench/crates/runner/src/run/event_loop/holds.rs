@@ -15,7 +15,7 @@ impl EventLoop<'_> {
     pub(super) fn start_holds(&mut self, time: Time) {
         while let Some(hold) = self.plan.take_hold(time) {
             let (cutoff, release) = (self.instant(hold.cutoff()), self.instant(hold.until));
-            self.network.hold_sent_before(hold.from, hold.to, cutoff, release);
+            self.network.hold(hold.from, hold.to, cutoff, release);
             record(&mut self.history, &hold, &self.settings.nodes);
         }
     }

@@ -143,9 +143,9 @@ impl EventLoop<'_> {
     fn apply(&mut self, verb: Verb, nodes: &[usize]) -> Vec<Option<&'static str>> {
         let mut damage = vec![None; nodes.len()];
         match verb {
-            Verb::Kill => damage = self.cluster.kill_together(nodes),
-            Verb::Pause => self.cluster.set_paused_together(nodes, true),
-            Verb::Resume => self.cluster.set_paused_together(nodes, false),
+            Verb::Kill => damage = self.cluster.kill(nodes),
+            Verb::Pause => self.cluster.set_paused(nodes, true),
+            Verb::Resume => self.cluster.set_paused(nodes, false),
             Verb::Start => {
                 if let Err(error) = nodes.iter().try_for_each(|&node| self.cluster.restart(node)) {
                     self.failure.get_or_insert(error);

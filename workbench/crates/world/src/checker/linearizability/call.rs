@@ -2,7 +2,6 @@
 
 /// An operation of a history. Times are the positions of events in that history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Call {
     /// When the operation was invoked.
     pub start: usize,
@@ -19,7 +18,6 @@ pub struct Call {
 
 /// What an operation does to the state. A register's values are represented by small numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
 pub enum CallKind {
     /// A read that returned this value.
     Read(usize),

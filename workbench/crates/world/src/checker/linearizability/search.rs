@@ -40,7 +40,6 @@ pub trait Specification {
 
 /// The result of a search. Operations are identified by their index in the list of calls.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum Decision<State> {
     /// A linearization exists, and ends in this state.
     Linearizable(State),

@@ -38,7 +38,6 @@ const QUIET: Duration = Duration::from_secs(10);
 
 /// A race that a challenge's correct servers pass with all of its checks, except for the limits on costs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-#[non_exhaustive]
 pub enum DirectedRace {
     /// A partition outlasts the last request by ten seconds. Finds nodes that need a later write to repair a loss.
     QuietPartition,

@@ -39,7 +39,6 @@ const FAULT_DELAYS: [u64; 2] = [4, 60];
 
 /// A race that needs no particular workload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-#[non_exhaustive]
 pub enum GeneralRace {
     /// One node is cut off, killed or paused for nearly the whole run. Finds nodes that give up after some retries.
     LongFault,

@@ -19,7 +19,6 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 
-#[doc(hidden)]
 pub use self::directed::DirectedRace;
 pub use self::general::GeneralRace;
 use self::planner::Planner;
@@ -33,7 +32,6 @@ pub const MIN_NODES: usize = 3;
 
 /// An interleaving of requests and faults that a run aims for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-#[non_exhaustive]
 pub enum Race {
     /// One node handles several writes at once. Finds timestamps that are not unique.
     ConcurrentWrites,
@@ -76,7 +74,6 @@ pub enum Race {
 
 /// The settings of a run that a race needs in addition to the [`Draw`].
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct RaceSetting {
     workload: WorkloadKind,
     has_cas: bool,

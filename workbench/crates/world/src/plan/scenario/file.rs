@@ -14,7 +14,7 @@ use super::Scenario;
 use super::entries::whole;
 use super::read::{self, KEYS, Setting};
 use super::text::{self, Item, Mistake, kind};
-use crate::encoding::BYTE_ORDER_MARK;
+use crate::encoding::read_text;
 use crate::error::Error;
 use crate::text::joined;
 use crate::workload::Workload;
@@ -23,7 +23,6 @@ use crate::workload::Workload;
 pub const DEFAULT_SEED: u64 = 1;
 
 /// With this key, a run's saved scenario keeps the rules by which that run was judged.
-#[doc(hidden)]
 pub const JUDGED_AS: &str = "judged-as";
 
 /// The name and the unparsed text of a scenario. Clones are cheap.
@@ -37,14 +36,12 @@ impl ScenarioFile {
     /// The size of the largest file that [`open`](Self::open) accepts.
     pub const MAX_BYTES: u64 = 16_000_000;
 
-    /// Creates a scenario from `text`, minus any byte-order mark. Error messages call the scenario `name`.
+    /// Creates a scenario from `text`. Error messages call the scenario `name`.
     pub fn new(name: impl Into<Arc<str>>, text: impl Into<Arc<str>>) -> ScenarioFile {
-        let text = text.into();
-        let text = text.strip_prefix(BYTE_ORDER_MARK).map(Arc::from).unwrap_or(text);
-        ScenarioFile { name: name.into(), text }
+        ScenarioFile { name: name.into(), text: text.into() }
     }
 
-    /// Reads a scenario file. Fails if the file can't be read, is larger than 16 MB, or isn't UTF-8 text.
+    /// Reads a scenario file. Fails if the file can't be read, is larger than 16 MB, or isn't text.
     pub fn open(path: &Path) -> Result<ScenarioFile, Error> {
         let failed = || Error::path("read the scenario", path);
         let mut bytes = vec![];
@@ -57,7 +54,7 @@ impl ScenarioFile {
                 "{name} is larger than {limit} MB, the limit for a scenario: is it the right file?"
             )));
         }
-        let text = text::decode(bytes).map_err(|what| Error::Asked(format!("{name} {what}")))?;
+        let text = read_text(&bytes[..]).map_err(|what| Error::Asked(format!("{name}: {what}")))?;
         Ok(ScenarioFile::new(name, text))
     }
 
@@ -97,16 +94,7 @@ impl ScenarioFile {
     ///
     /// Fails, with a line number, if the file is invalid: for example, if it names an unknown node
     /// or operation, or if its steps are out of order.
-    pub fn scenario(&self, setting: Setting) -> Result<Scenario, Error> {
-        self.scenario_of(&*setting.workload, setting)
-    }
-
-    /// Like [`Self::scenario`], but uses `workload` instead of `setting.workload`.
-    pub fn scenario_of(
-        &self,
-        workload: &dyn Workload,
-        setting: Setting,
-    ) -> Result<Scenario, Error> {
+    pub fn scenario(&self, workload: &dyn Workload, setting: Setting) -> Result<Scenario, Error> {
         self.read_with(|file| read::read(file, setting, workload))
     }
 
@@ -116,7 +104,6 @@ impl ScenarioFile {
     }
 
     /// The number of operations in the file's `steps` list.
-    #[doc(hidden)]
     pub fn written_operations(&self) -> usize {
         self.count_steps(|step| step.get_ref().get("op").is_some())
     }
@@ -128,7 +115,6 @@ impl ScenarioFile {
     }
 
     /// The value of [`JUDGED_AS`], if the file has that key. Fails, with a line number, if it doesn't name a `T`.
-    #[doc(hidden)]
     pub fn judged_as<T: DeserializeOwned>(&self) -> Result<Option<T>, Error> {
         if !self.text.contains(JUDGED_AS) {
             return Ok(None);

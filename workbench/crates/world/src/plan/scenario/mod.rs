@@ -21,7 +21,6 @@ mod text;
 mod timeline;
 mod write;
 
-#[doc(hidden)]
 pub use file::JUDGED_AS;
 pub use file::{DEFAULT_SEED, ScenarioFile};
 pub use read::Setting;

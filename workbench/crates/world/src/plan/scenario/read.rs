@@ -20,7 +20,7 @@ use crate::record::holds::HOLD;
 use crate::record::membership::RECONFIGURE;
 use crate::record::outages::Verb;
 use crate::time::Time;
-use crate::workload::{Request, Session, SessionOptions, Workload, WorkloadKind};
+use crate::workload::{Request, Session, SessionOptions, Workload};
 
 /// The top-level keys of a scenario that are read here, rather than converted to command-line flags.
 pub const KEYS: [&str; 5] = ["steps", "messages", "time-limit", "final-read", "final-order"];
@@ -30,8 +30,6 @@ pub const KEYS: [&str; 5] = ["steps", "messages", "time-limit", "final-read", "f
 pub struct Setting<'a> {
     /// The nodes of the run.
     pub nodes: &'a NodeNames,
-    /// The workload of the run.
-    pub workload: WorkloadKind,
     /// The options of the workload's clients.
     pub options: &'a SessionOptions,
 }

@@ -27,7 +27,6 @@ use crate::time::Time;
 
 /// A step of any kind.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum TimedStep {
     /// An operation, a partition, a heal or a node fault.
     Action(Step),
@@ -41,7 +40,6 @@ pub enum TimedStep {
 
 /// A kind of fault that steps can inject.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 #[expect(missing_docs, reason = "the variants are named as in a scenario")]
 pub enum FaultKind {
     Partition,

@@ -59,7 +59,7 @@ pub fn explain(
     journal: &mut dyn BufRead,
 ) -> io::Result<TooManyBytes> {
     let mut by_type = BTreeMap::new();
-    read_with_lines(nodes, journal, &mut |message, line, _| {
+    read_with_lines(nodes, journal, &mut |message, line| {
         if message.is_between_servers() && message.delivered().is_some() {
             // The line has the original body. `message.body` may be a description of it.
             let size = line.body.get().len() as u64;

@@ -14,7 +14,7 @@ use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::absences::absences;
 use crate::record::history::{Failure, History, Kind};
-use crate::record::message::{MessageRef, read_with_queue_times};
+use crate::record::message::{MessageRef, read_messages};
 use crate::record::outages::{Outage, outages};
 use crate::record::partitions::PartitionRecord;
 use crate::record::queues::describe_wait;
@@ -79,8 +79,8 @@ pub(super) fn explain(
     let Some((first, others)) = failures.split_first() else { return Ok(None) };
     let mut traffic = NodeTraffic { position: position(first, history), ..NodeTraffic::default() };
     let mut search = RequestSearch::default();
-    read_with_queue_times(nodes, journal, &mut |message, queued| {
-        traffic.add_client_request(&message, queued, first, nodes);
+    read_messages(nodes, journal, &mut |message| {
+        traffic.add_client_request(&message, first, nodes);
         traffic.add_answer(&message, first);
         traffic.add_server_message(&message, first, nodes);
         search.add(&message, first);
@@ -163,7 +163,6 @@ impl NodeTraffic {
     fn add_client_request(
         &mut self,
         message: &MessageRef,
-        queued: Option<Time>,
         failed: &FailedOperation,
         nodes: &NodeNames,
     ) {
@@ -171,7 +170,8 @@ impl NodeTraffic {
             && message.dest == Endpoint::Node(failed.node)
             && message.sent == failed.invoked.time
         {
-            let wait = queued.map(|at| describe_wait(&nodes[failed.node], at, message.fate));
+            let wait =
+                message.queued.map(|at| describe_wait(&nodes[failed.node], at, message.fate));
             if self.simultaneous.len() == self.position {
                 self.client = Some(message.src);
             }

@@ -55,13 +55,11 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
     }
 
     /// The keys that the violation's transactions read or write.
-    #[doc(hidden)]
     fn keys(&self) -> Vec<String> {
         vec![]
     }
 
     /// The start of each outage that `in_words` describes.
-    #[doc(hidden)]
     fn described_outages(&self) -> Vec<Time> {
         vec![]
     }
@@ -296,7 +294,6 @@ impl Explanation {
     }
 
     /// The start of each outage that the first paragraph describes.
-    #[doc(hidden)]
     pub fn described_outages(&self, partitions: &[PartitionRecord]) -> Vec<Time> {
         let Some(reason) = self.reasons.first() else { return vec![] };
         let at = reason.in_words(partitions).at;
@@ -357,7 +354,6 @@ impl Paragraph {
     }
 
     /// The heading as a statement, such as `value 0 was lost`. `None` for a heading like the name of an anomaly.
-    #[doc(hidden)]
     pub fn statement(&self) -> Option<&str> {
         let without_note = self.heading.strip_suffix(" (not checked by Maelstrom)");
         let heading = without_note.unwrap_or(&self.heading);
@@ -365,13 +361,11 @@ impl Paragraph {
     }
 
     /// The statement, or else the name of the anomaly.
-    #[doc(hidden)]
     pub fn problem(&self) -> &str {
         self.statement().unwrap_or(self.heading.trim_start_matches("The "))
     }
 
     /// The paragraph for a terminal, after an empty line.
-    #[doc(hidden)]
     pub fn wrapped(&self) -> String {
         let lines = self.lines.iter().map(|line| wrap("  ", "    ", line));
         let grid = self.grid.iter().map(|grid| format!("{grid}{LEGEND}")).collect::<String>();

@@ -64,10 +64,6 @@ impl Workload for LinKvWorkload {
         }
     }
 
-    fn results_repeat_requests(&self) -> bool {
-        true
-    }
-
     /// The value that the message writes or returns.
     fn content(&self, body: &Fields) -> Option<JsonValue> {
         JsonValue::read(body.get("value").or_else(|| body.get("to"))?).ok()

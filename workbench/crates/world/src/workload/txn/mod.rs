@@ -59,10 +59,6 @@ impl Workload for Transactional {
         jepsen::steps(event)
     }
 
-    fn results_repeat_requests(&self) -> bool {
-        true
-    }
-
     fn content(&self, body: &Fields) -> Option<JsonValue> {
         body.get("txn").and_then(|transaction| JsonValue::read(transaction).ok())
     }

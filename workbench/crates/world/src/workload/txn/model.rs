@@ -96,11 +96,6 @@ impl Model {
         self.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
     }
 
-    /// The models that this model directly implies.
-    pub fn weaker(self) -> &'static [Model] {
-        Model::IMPLIED[self as usize]
-    }
-
     /// Whether this is a single-object model. The checker knows no anomalies for such models.
     pub(super) fn is_unchecked(self) -> bool {
         self >= Model::Causal

@@ -1,0 +1,74 @@
+//! Chooses how strictly a run is judged. A correct server may fail every request of a small scenario, or under churn.
+
+use serde::{Deserialize, Serialize};
+use world::error::Error;
+use world::plan::scenario::{JUDGED_AS, ScenarioFile};
+use world::record::classification::{Purpose, operations_for};
+use world::workload::results::{MIN_OPERATIONS, check_without_churn};
+use world::workload::{Input, Results, check, check_scenario};
+
+use super::Options;
+
+/// The kinds of run that need different rules.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum JudgedAs {
+    /// An ordinary run, or a large scenario.
+    Seed,
+    /// A scenario with few operations.
+    Scenario,
+    /// A `lin-kv` run that may have too few writes for any `cas` to succeed: see `Options::is_mostly_reads`. The run
+    /// can come from a seed or from a scenario.
+    MostlyReads,
+    /// A seed's run with `--liveness` but without churn, whose faults leave a correct server time to answer.
+    LivenessWithoutChurn,
+    /// A general or directed race, which may have too few operations of some kind for one to succeed.
+    GeneralRace,
+    /// Faults so frequent that a correct server may answer only the liveness check. Older versions stored `Seed`.
+    Churn,
+}
+
+impl JudgedAs {
+    /// The rules for the run with these `options`.
+    pub fn of(options: &Options) -> JudgedAs {
+        JudgedAs::with_scenario(options, options.scenario.as_ref())
+    }
+
+    fn with_scenario(options: &Options, scenario: Option<&ScenarioFile>) -> JudgedAs {
+        let saved = scenario.and_then(|file| file.judged_as().ok()?);
+        let rules = saved.unwrap_or_else(|| match scenario {
+            _ if options.is_mostly_reads() => JudgedAs::MostlyReads,
+            Some(file) if file.written_operations() < MIN_OPERATIONS => JudgedAs::Scenario,
+            None if options.is_small_race() => JudgedAs::GeneralRace,
+            None if options.may_prevent_all_service() => JudgedAs::Churn,
+            _ => JudgedAs::Seed,
+        });
+        let has_liveness = rules == JudgedAs::Seed && options.added().liveness.is_some();
+        if has_liveness { JudgedAs::LivenessWithoutChurn } else { rules }
+    }
+
+    /// Checks a run. Older releases stored `Scenario` for scenarios of every size.
+    pub fn check(self, input: &Input) -> Results {
+        let is_small =
+            || operations_for(input.history, &[Purpose::Planned]).count() < MIN_OPERATIONS;
+        match self {
+            JudgedAs::Scenario if is_small() => check_scenario(input),
+            JudgedAs::MostlyReads | JudgedAs::GeneralRace => check_scenario(input),
+            JudgedAs::LivenessWithoutChurn => check_without_churn(input),
+            JudgedAs::Seed | JudgedAs::Scenario | JudgedAs::Churn => check(input),
+        }
+    }
+}
+
+impl Options {
+    /// The text of a scenario that reproduces the run with `seed`, and gets the same verdict.
+    pub fn saved_scenario(&self, seed: u64) -> Result<String, Error> {
+        let mut text = self.render_scenario(&self.whole_plan(seed)?, seed);
+        let rules = JudgedAs::of(self);
+        if rules != JudgedAs::with_scenario(self, Some(&ScenarioFile::new("", &*text))) {
+            let rules = serde_json::json!(rules);
+            text += &format!("{JUDGED_AS} = {rules}  # Remove this line if you edit the steps.\n");
+        }
+        Ok(text)
+    }
+}
