@@ -12,8 +12,7 @@ on:
 permissions:
   contents: read
 
-# One version, because .ci/api reads rustdoc's JSON, whose format changes, and so that the published simulator is built
-# with the compiler that the tests used.
+# One version, so that the published simulator is built with the compiler that the tests used.
 env:
   RUSTUP_TOOLCHAIN: 1.95.0
 

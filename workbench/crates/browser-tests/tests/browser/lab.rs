@@ -466,7 +466,7 @@ async fn a_smallest_run_opens_or_says_how_to_run_it(browser: &Browser) -> Result
 /// Commit 9b65fd8 wrote both for the same experiment. The link also has an unticked step.
 async fn a_released_link_and_a_released_experiment_open(browser: &Browser) -> Result<()> {
     let released = Path::new(env!("CARGO_WORKSPACE_DIR")).join("workbench/tests/released");
-    let saved = fs::read_to_string(released.join("stages/kept-ids/experiments/outages.toml"))?;
+    let saved = fs::read_to_string(released.join("stages/released-ids/experiments/outages.toml"))?;
     let link = fs::read_to_string(released.join("lab/link.txt"))?;
     let (_, fragment) = link.trim().split_once('#').ok_or("no fragment")?;
     let watch = Watch::start_with("unique-ids", "-- -w unique-ids --time-limit 1 --rate 5")?;

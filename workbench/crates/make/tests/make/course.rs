@@ -303,16 +303,21 @@ fn every_checker_of_the_course_is_listed_with_its_released_versions() {
 fn a_released_checker_is_outdated_only_if_its_verdict_was_corrected() {
     let folder = tutorial();
     folder.copy("book/checkers.txt");
-    let released = repository().join("workbench/tests/released/stages");
-    folder.shell(&format!("cp -R '{}'/kept-* .", released.display())).succeeds();
-    let is_outdated = |stage| outdated_checker(&folder.workspace(), stage, stage).is_some();
-    assert!(!is_outdated("kept-causal"));
-    assert!(!is_outdated("kept-detector"));
-    assert!(is_outdated("kept-fence"));
+    let is_outdated_with = |checker: &str, challenge: &str| {
+        let stage = format!("my-{challenge}");
+        if !folder.path(&stage).exists() {
+            folder.does(&format!("make new MODULE={stage} FROM={challenge}"));
+        }
+        folder.write(&format!("{stage}/workload.rs"), checker);
+        outdated_checker(&folder.workspace(), &stage, &stage).is_some()
+    };
+    let heartbeat = include_str!("../checkers/heartbeat.rs");
+    assert!(!is_outdated_with(include_str!("../checkers/causal-broadcast.rs"), "causal-broadcast"));
+    assert!(!is_outdated_with(heartbeat, "heartbeat-gossip"));
+    assert!(is_outdated_with(include_str!("../checkers/lock.rs"), "lock"));
 
-    let edited = folder.read("kept-detector/workload.rs").replace("return Err", "let _ = Err");
-    folder.write("kept-detector/workload.rs", &edited);
-    assert!(is_outdated("kept-detector"));
+    let edited = heartbeat.replace("return Err", "let _ = Err");
+    assert!(is_outdated_with(&edited, "heartbeat-gossip"));
 }
 
 #[test]
