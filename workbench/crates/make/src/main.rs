@@ -166,7 +166,6 @@ fn assess(workspace: &Workspace, stage: &str, call: &Call) -> Result<LastStep, M
 /// Lets cargo build the code that is now in each stage's folder. Returns the workspace as it is afterwards.
 fn prepare_stages(workspace: &Workspace) -> Result<Workspace, MakeError> {
     own_stage::rename_copies(workspace).iter().for_each(|note| print_stderr(note));
-    own_stage::detach_copies(workspace).iter().for_each(|note| print_stderr(note));
     // This program is in the real target folder, wherever cargo's settings have put that.
     if let Ok(program) = env::current_exe().and_then(|path| path.canonicalize()) {
         own_stage::touch_after_other_clone(workspace, &program.with_file_name("last-clone"));

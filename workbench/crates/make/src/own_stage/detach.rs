@@ -8,19 +8,6 @@ use super::source::write;
 use crate::error::MakeError;
 use crate::workspace::Workspace;
 
-/// Detaches each copy that refers to its original, as those from earlier releases do. Returns a note for each.
-#[doc(hidden)]
-pub fn detach_copies(workspace: &Workspace) -> Vec<String> {
-    let mut notes = vec![];
-    for stage in workspace.own_stages() {
-        if let Some(original) = workspace.copied_from(stage) {
-            // A copy whose manifest can't be written still works, so that is no reason to stop the command.
-            notes.extend(detach(workspace, stage, original).ok().flatten());
-        }
-    }
-    notes
-}
-
 /// Detaches `stage` from `original`. Returns a note that announces the edit, if one was needed.
 pub(super) fn detach(
     workspace: &Workspace,

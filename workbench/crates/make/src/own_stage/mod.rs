@@ -18,8 +18,6 @@ mod source;
 pub use checker::{OutdatedChecker, checker_fingerprint, outdated_checker};
 pub use copies::rename_copies;
 #[doc(hidden)]
-pub use detach::detach_copies;
-#[doc(hidden)]
 pub use move_on::move_on;
 pub use name::crate_name;
 pub(crate) use new::files;

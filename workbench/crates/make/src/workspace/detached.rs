@@ -6,11 +6,6 @@ use super::{FlagsFor, Workspace};
 use crate::shell;
 
 impl Workspace {
-    /// The stage that `make new` copied to create `stage`.
-    pub(crate) fn copied_from(&self, stage: &str) -> Option<&str> {
-        self.find(stage)?.previous.as_deref()
-    }
-
     /// If the manifest of `stage` refers to the user's stage `original`, returns equivalent flags that don't. For
     /// example, `$(mine) --strict` becomes `$(echo) --rate 5 --strict`.
     pub(crate) fn flags_detached_from(&self, stage: &str, original: &str) -> Option<String> {

@@ -3,9 +3,7 @@
 use std::fs;
 
 use workbench_make::course::{Course, StepStatus};
-use workbench_make::own_stage::{
-    NewStage, checker_fingerprint, detach_copies, move_on, outdated_checker,
-};
+use workbench_make::own_stage::{NewStage, checker_fingerprint, move_on, outdated_checker};
 use workbench_make::workspace::StageCrate;
 use workbench_make::{Goal, Invocation, Variable, Workspace};
 
@@ -182,17 +180,12 @@ fn a_new_copy_gets_the_flags_of_its_original_instead_of_a_reference() {
 fn stages_that_already_refer_to_another_stay_behind_when_it_moves_on() {
     let folder = tutorial();
     folder.does("make new MODULE=mine FROM=broadcast-3b");
-    for (stage, from) in [("copy", "mine"), ("other", "broadcast-3b")] {
-        folder.does(&format!("make new MODULE={stage} FROM={from}"));
-        replace_flags(&folder, stage, "$(broadcast-3b)", "$(mine) --strict");
-    }
-    let detached = "flags = \"$(broadcast-3b) --strict\"";
-    assert_eq!(detach_copies(&folder.workspace()).len(), 1);
-    assert_contains(&folder.read("copy/Cargo.toml"), detached);
+    folder.does("make new MODULE=other FROM=broadcast-3b");
+    replace_flags(&folder, "other", "$(broadcast-3b)", "$(mine) --strict");
 
     let note = move_on(&folder.workspace(), "mine", "broadcast-3c", None).unwrap().unwrap();
     assert_contains(&note, "Edited other/Cargo.toml");
-    assert_contains(&folder.read("other/Cargo.toml"), detached);
+    assert_contains(&folder.read("other/Cargo.toml"), "flags = \"$(broadcast-3b) --strict\"");
 }
 
 #[test]

@@ -135,6 +135,18 @@ fn flags_can_refer_to_a_challenge() {
 }
 
 #[test]
+fn a_command_leaves_a_reference_to_a_readers_stage_as_it_is() {
+    let folder = Folder::with_makefile();
+    folder.does("make new MODULE=mine FROM=echo");
+    folder.does("make new MODULE=copy FROM=mine");
+    let manifest = folder.read("copy/Cargo.toml").replace("$(echo)", "$(mine) --rate 5");
+    folder.write("copy/Cargo.toml", &manifest);
+    folder.shell("make run MODULE=copy").succeeds();
+    assert_eq!(folder.read("copy/Cargo.toml"), manifest);
+    assert_contains(&folder.called(WORKBENCH).expect("a run"), " --node-count 1 --rate 5 ");
+}
+
+#[test]
 fn flags_are_parsed_as_shell_words_in_a_run_and_its_reproduction() {
     let folder = Folder::with_makefile();
     folder.program(WORKBENCH, "#!/bin/sh\nprintf '<%s>' \"$@\"\n");
