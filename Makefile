@@ -22,7 +22,7 @@ help: no_variables
 #
 # A challenge is a list of flags, such as `-w broadcast --node-count 5`. They are all in workbench/challenges.mk.
 run simulate sweep shrink compare watch lab debug:
-	@$(reject_stray_word)$(forward) $(FLAGS)
+	@$(reject_stray_word)$(reject_undefined_name)$(forward) $(FLAGS)
 
 progress report diff new remove prune:
 	@$(forward)
@@ -32,7 +32,7 @@ build: no_variables
 
 # Runs the quick tests, including the snapshot tests, and checks that your own stages meet their challenges.
 test:
-	@$(warn_of_stray_word)$(warn_of_defined_flags)$(check_variables)
+	@$(warn_of_stray_word)$(warn_of_defined_flags)$(reject_undefined_name)$(check_variables)
 	@$(run_tests) quick $(call quote,$(tested_stage)) $(make_call) $(if $(filter FLAGS,$(typed_names)),$(FLAGS))
 
 book: no_variables

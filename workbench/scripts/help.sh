@@ -2,7 +2,7 @@
 set -eu
 
 # The stages are the challenges that have a crate, followed by the reader's own crates.
-challenges=$(sed -n 's/^\([a-z][a-z0-9-]*\)[[:blank:]:?+]*=.*/\1/p' workbench/challenges.mk)
+challenges=$(sed -n 's/^\([a-z][a-z0-9-]*\)[[:blank:]]*=.*/\1/p' workbench/challenges.mk)
 folders=$({ ls -d -- */examples/simulate.rs || true; grep -l 'metadata\.stage' -- */Cargo.toml; } 2>/dev/null |
     cut -d / -f 1 | LC_ALL=C sort)
 stages='' without_stage=''

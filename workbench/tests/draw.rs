@@ -127,16 +127,18 @@ fn the_flags_that_a_stage_adds_come_after_draw() {
     let root = tempfile::tempdir().unwrap();
     let root = root.path();
     fs::create_dir(root.join("workbench")).unwrap();
-    let lines = "a = -w echo\na_targets = --strict\nline = $(a) --rate 1\n";
+    let lines = "a = -w echo\na_targets = --strict\n";
     fs::write(challenges_file(root), lines).unwrap();
-    for (name, flags) in [("adds", "$(line) --latency 2"), ("own", "-w echo --rate 3")] {
+    for (name, flags) in
+        [("slow", "$(a) --rate 1"), ("adds", "$(slow) --latency 2"), ("own", "-w echo --rate 3")]
+    {
         fs::create_dir(root.join(name)).unwrap();
         let manifest = format!("[package.metadata.stage]\nflags = \"{flags}\"\n");
         fs::write(root.join(name).join("Cargo.toml"), manifest).unwrap();
     }
     for (name, flags) in [
         ("a", "-w echo --strict --draw"),
-        ("line", "-w echo --strict --draw --rate 1"),
+        ("slow", "-w echo --strict --draw --rate 1"),
         ("adds", "-w echo --strict --draw --rate 1 --latency 2"),
         ("own", "--draw -w echo --rate 3"),
     ] {

@@ -271,7 +271,10 @@ fn a_challenge_is_shown_with_its_flags_and_targets() {
 fn a_readers_challenges_are_available_in_a_clone() {
     let folder = TempDir::new().expect("a folder");
     for (path, text) in [
-        ("workbench/challenges.mk", "a = -w echo\nmine = $(a) --rate 7\nbroken = -w echo --rate x"),
+        (
+            "workbench/challenges.mk",
+            "a = -w echo\nmine = -w echo --rate 7\nbroken = -w echo --rate x",
+        ),
         ("my-stage/Cargo.toml", "[package.metadata.stage]\nflags = \"$(mine) --node-count 2\""),
     ] {
         let path = folder.path().join(path);
@@ -303,17 +306,20 @@ fn help_mentions_the_flag() {
 
 fn a_challenge_with_a_stray_word_is_rejected() {
     let clone = TempDir::new().expect("a folder");
-    fs::create_dir(clone.path().join("workbench")).expect("a folder");
+    for folder in ["workbench", "mine"] {
+        fs::create_dir(clone.path().join(folder)).expect("a folder");
+    }
+    fs::write(clone.path().join("workbench/challenges.mk"), "echo = -w echo\n").expect("a file");
     for (flags, advice) in [
         ("\"$(echo) --rate 7\"", "remove the quotes"),
         ("echo", "write `$(echo)`"),
-        ("$(echo) --rate 7 fast", "challenges.mk:2: `fast` is neither"),
+        ("$(echo) --rate 7 fast", "mine/Cargo.toml: `fast` is neither"),
         ("$(echo) --strict fast", "`fast` is neither"),
         ("$(echo) –-rate 7", "`--rate`"),
         ("--rate 7", "there is no workload"),
     ] {
-        let lines = format!("echo = -w echo\nmine = {flags}\n");
-        fs::write(clone.path().join("workbench/challenges.mk"), lines).expect("a file");
+        let manifest = format!("[package.metadata.stage]\nflags = '{flags}'\n");
+        fs::write(clone.path().join("mine/Cargo.toml"), manifest).expect("a file");
         for command in ["test", "sweep", "shrink"] {
             let (status, text) =
                 workbench_in(clone.path(), &format!("{command} --challenge mine --bin true"));

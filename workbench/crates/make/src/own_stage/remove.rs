@@ -6,7 +6,7 @@ use std::{fs, io};
 
 use crate::error::{MakeError, reject};
 use crate::latest_failure;
-use crate::workspace::{Workspace, remove_lines};
+use crate::workspace::{Workspace, remove_targets};
 
 /// Removed stages are kept here until `make clean`, so that a mistake can be undone.
 const REMOVED_STAGES: &str = "target/removed";
@@ -29,7 +29,10 @@ pub fn remove(workspace: &Workspace, name: &str) -> Result<String, MakeError> {
     }
     let kept = move_to_backup(workspace.root(), name)?;
     latest_failure::forget(name);
-    remove_lines(workspace.root(), name, workspace.shadowed(name).is_some())?;
+    // If the tutorial has a challenge of the same name, the targets belong to that challenge.
+    if workspace.shadowed(name).is_none() {
+        remove_targets(workspace.root(), name)?;
+    }
     Ok(match kept {
         Some(kept) => format!("Removed {name}. A copy stays in {kept} until `make clean`.\n"),
         None => format!("Removed {name}.\n"),

@@ -8,14 +8,10 @@ pub(super) struct Definition {
     pub name: String,
     /// Its line number in `challenges.mk`. `None` if it comes from a `Cargo.toml`.
     pub line: Option<usize>,
-    /// The challenges that it includes with `$(name)`. Their flags come first, so this definition can override them.
+    /// The challenges that a `Cargo.toml` includes with `$(name)`. Their flags come first, so that the stage can
+    /// override them.
     pub references: Vec<String>,
     pub flags: Vec<String>,
-    /// The index in `flags` at which the references are expanded, usually 0. References that are added later go last:
-    /// after `a = --strict` and `a += $(b)`, the index is 1.
-    pub references_at: usize,
-    /// Whether the first line that defines it uses `+=` instead of `=`.
-    pub is_addition: bool,
     /// The baseline stage for `make diff` and `make compare`.
     pub previous: Option<String>,
     /// Challenges that the stage passed before it moved on, although its current challenge doesn't continue them.
@@ -32,12 +28,8 @@ impl Definition {
 
     /// Splits `text` into words, and adds each `$(name)` to `references` and every other word to `flags`.
     pub fn add(&mut self, text: &str) {
-        if self.references.is_empty() {
-            self.references_at = self.flags.len();
-        }
         for word in shell::words(text) {
-            let between = |open, close| word.strip_prefix(open)?.strip_suffix(close);
-            match between("$(", ')').or_else(|| between("${", '}')) {
+            match word.strip_prefix("$(").and_then(|rest| rest.strip_suffix(')')) {
                 Some(name) => self.references.push(name.to_owned()),
                 None => self.flags.push(shell::with_home(&word)),
             }
@@ -64,9 +56,8 @@ impl Definition {
         names.filter(|name| *name == old).for_each(|name| new.clone_into(name));
     }
 
-    /// Whether the user wrote this definition. The tutorial's definitions are in `challenges.mk` and have no
-    /// references. If the user extends one with `+= $(name)`, it still belongs to the tutorial.
+    /// Whether it belongs to a user's stage. Every line of `challenges.mk` counts as part of the tutorial.
     pub fn is_own(&self) -> bool {
-        self.line.is_none() || (!self.references.is_empty() && self.references_at == 0)
+        self.line.is_none()
     }
 }

@@ -9,7 +9,7 @@ impl Workspace {
     /// If the manifest of `stage` refers to the user's stage `original`, returns equivalent flags that don't. For
     /// example, `$(mine) --strict` becomes `$(echo) --rate 5 --strict`.
     pub(crate) fn flags_detached_from(&self, stage: &str, original: &str) -> Option<String> {
-        let definition = self.find(stage).filter(|stage| stage.line.is_none())?;
+        let definition = self.find(stage)?;
         let refers_to_it = definition.references.iter().any(|name| name == original);
         if !refers_to_it || !self.own_stages().contains(&original) {
             return None;

@@ -1,16 +1,13 @@
-//! The file `challenges.mk`: lines `NAME = FLAGS`, in the notation of make.
-//!
-//! Users have added lines to this file in their own clones, so the format must keep working. We support only
-//! assignments, which are simple enough to parse without a library.
+//! The file `challenges.mk`: lines `NAME = FLAGS`, comments that start with `#`, and backslashes that continue a line.
 
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use super::definition::Definition;
-use super::manifest::has_own_challenge;
+use super::manifest::{STAGE_TABLE, has_own_challenge};
 use super::stage_crate::{PACKAGE_PREFIX, StageCrate};
-use crate::error::{MakeError, reject};
+use crate::error::MakeError;
 
 /// The line `echo_targets = --max-latency 600` adds a performance target to the challenge `echo`.
 pub(super) const TARGETS: &str = "_targets";
@@ -45,29 +42,22 @@ pub(super) fn parse(
         if line.is_empty() {
             continue;
         }
-        let Some((left, value)) = line.split_once('=') else {
-            return reject(&format!(
-                "{}:{number}: `{line}` is not a challenge: write NAME = FLAGS",
-                path.display()
-            ));
-        };
-        let mut new = Definition::new(name(left), Some(number));
-        new.add(value);
-        new.is_addition = left.ends_with('+');
-        let stage = new.name.trim_end_matches(TARGETS);
-        // A line that only extends a challenge follows that challenge, which may be the user's.
-        let is_shadowed = match new.is_addition || stage != new.name {
-            true => {
+        let (name, flags) = split_line(line)
+            .map_err(|why| MakeError::Asked(format!("{}:{number}: {why}", path.display())))?;
+        let mut new = Definition::new(name, Some(number));
+        new.add(flags);
+
+        // A line of targets follows its challenge, which may be the user's.
+        let is_shadowed = match name.strip_suffix(TARGETS) {
+            Some(stage) => {
                 definitions.iter().any(|one| one.name.strip_prefix(PACKAGE_PREFIX) == Some(stage))
             }
-            false => is_taken(stage),
+            None => is_taken(name),
         };
-        if !new.is_own() && is_shadowed {
+        if is_shadowed {
             new.name.insert_str(0, PACKAGE_PREFIX);
         }
         match definitions.iter_mut().find(|earlier| earlier.name == new.name) {
-            Some(earlier) if left.ends_with('+') => earlier.add(value),
-            Some(_) if left.ends_with('?') => {}
             Some(earlier) => *earlier = new,
             None => definitions.push(new),
         }
@@ -75,20 +65,44 @@ pub(super) fn parse(
     Ok(definitions)
 }
 
-/// Removes the lines of a user's stage. If the stage `shadows` a challenge of the tutorial, the tutorial's lines are kept.
-pub(crate) fn remove_lines(root: &Path, stage: &str, shadows: bool) -> Result<(), MakeError> {
+/// Splits `NAME = FLAGS` into its two parts. For any other line, says what is wrong and what to write instead.
+fn split_line(line: &str) -> Result<(&str, &str), String> {
+    let Some((left, flags)) = line.split_once('=') else {
+        return Err(format!("`{line}` is not a challenge: write NAME = FLAGS"));
+    };
+    let name = left.trim_end_matches([':', '+', '?']);
+    let operator = &left[name.len()..];
+    let name = name.trim();
+    if !operator.is_empty() {
+        return Err(format!(
+            "`{operator}=` is not supported: put all flags of {name} into one line, `{name} = FLAGS`"
+        ));
+    }
+    if flags.contains("$(") || flags.contains("${") {
+        return Err(format!(
+            "`{name}` refers to another line, which is not supported: spell out the flags. If {name} is a stage of \
+             yours, delete the line, and write `flags = \"{}\"` under [{STAGE_TABLE}] in {name}/Cargo.toml",
+            flags.trim()
+        ));
+    }
+    Ok((name, flags))
+}
+
+/// Removes the line `STAGE_targets`, if there is one.
+pub(crate) fn remove_targets(root: &Path, stage: &str) -> Result<(), MakeError> {
     let path = challenges_file(root);
     let text = read_text(&path)?;
-    let is_readers = |(left, value): (&str, &str)| {
-        name(left).trim_end_matches(TARGETS) == stage && (!shadows || value.contains('$'))
-    };
-    let lines = joined_lines(&text).into_iter().map(|(_, line)| line);
-    let kept: String = lines.filter(|line| !line.split_once('=').is_some_and(is_readers)).collect();
-    if kept == text {
-        Ok(())
-    } else {
-        fs::write(&path, kept).map_err(MakeError::path("write", &path))
+    let targets = format!("{stage}{TARGETS}");
+    let mut kept = String::new();
+    for (_, line) in joined_lines(&text) {
+        if line.split_once('=').is_none_or(|(name, _)| name.trim() != targets) {
+            kept.push_str(&line);
+        }
     }
+    if kept == text {
+        return Ok(());
+    }
+    fs::write(&path, kept).map_err(MakeError::path("write", &path))
 }
 
 fn read_text(path: &Path) -> Result<String, MakeError> {
@@ -112,9 +126,4 @@ fn joined_lines(text: &str) -> Vec<(usize, String)> {
         }
     }
     lines
-}
-
-/// The name on the left of `=`, `:=`, `+=` or `?=`.
-fn name(left: &str) -> &str {
-    left.trim_end_matches([':', '+', '?']).trim()
 }

@@ -42,6 +42,11 @@ pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
                 "{name}/Cargo.toml: [package.metadata.stage] names no challenge: write flags = \"$(echo)\""
             ));
         }
+        (None, Some(flags)) if flags.contains("${") => {
+            stage.mistake = Some(format!(
+                "{name}/Cargo.toml: `flags` doesn't support ${{…}}: name a challenge as in $(echo)"
+            ));
+        }
         (None, Some(flags)) => stage.add(flags),
     }
     let mut keys = table.and_then(DeValue::as_table).into_iter().flat_map(|table| table.keys());
@@ -65,11 +70,9 @@ pub(super) fn has_own_challenge(root: &Path, name: &str) -> bool {
     let (manifest, _) = DeTable::parse_recoverable(&text);
     let manifest = manifest.get_ref();
 
-    // Earlier versions of `make new` also wrote this test, which identifies a stage whose description was edited.
     let description =
         value_at(manifest, "package.description").and_then(|text| text.get_ref().as_str());
-    let is_own = description.is_some_and(|text| text.starts_with(OWN_DESCRIPTION))
-        || root.join(&stage.folder).join("tests/challenge.rs").is_file();
+    let is_own = description.is_some_and(|text| text.starts_with(OWN_DESCRIPTION));
     is_own && value_at(manifest, &format!("{STAGE_TABLE}.flags")).is_some()
 }
 

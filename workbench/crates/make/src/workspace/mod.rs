@@ -18,7 +18,7 @@ pub(crate) use self::challenge::workload_in;
 use self::definition::Definition;
 use self::lines::TARGETS;
 pub use self::lines::challenges_file;
-pub(crate) use self::lines::remove_lines;
+pub(crate) use self::lines::remove_targets;
 pub use self::manifest::set_challenge;
 pub(crate) use self::manifest::{
     CHALLENGE_COMMENT, OWN_DESCRIPTION, STAGE_TABLE, challenge_comment,
@@ -236,15 +236,14 @@ impl Workspace {
             Some(definition) => definition,
         };
         self.reject_stray_word(definition)?;
-        let (before, after) = definition.flags.split_at(definition.references_at);
-        let mut flags = before.to_vec();
+        let mut flags = vec![];
         for other in &definition.references {
             if self.find(other).is_none() {
                 one_of(name, Some(other), "challenge", &self.challenge_names())?;
             }
             flags.append(&mut self.flags_within(other, receiver, depth + 1)?);
         }
-        flags.extend_from_slice(after);
+        flags.extend_from_slice(&definition.flags);
         let FlagsFor::Workbench { draws } = receiver else { return Ok(flags) };
         if let Some(targets) = self.find(&format!("{name}{TARGETS}")) {
             flags.append(&mut self.flags_within(&targets.name, FlagsFor::Maelstrom, depth + 1)?);
@@ -265,7 +264,7 @@ impl Workspace {
             Some(line) => format!("{}:{line}", challenges_file(&self.root).display()),
             None => format!("{name}/Cargo.toml"),
         };
-        let advice = if self.find(word).is_some() {
+        let advice = if definition.is_own() && self.find(word).is_some() {
             format!("to include that challenge, write `$({word})`")
         } else if word.contains(' ') {
             "remove the quotes around it".to_owned()
@@ -283,17 +282,16 @@ impl Workspace {
     /// A stage can include another challenge's flags with `$(name)`. The stage is then listed after that challenge.
     /// If that challenge no longer exists, the stage's flags are just the text `$(name)`.
     ///
-    /// Fails with a line number if a line refers to an unknown challenge, or sets targets for an unknown challenge.
+    /// Fails with a line number if a line sets targets for an unknown challenge.
     pub fn challenges(&self) -> Result<Vec<Challenge>, MakeError> {
         let mut left: Vec<&Definition> =
             self.definitions.iter().filter(|one| one.mistake.is_none()).collect();
         let mut challenges: Vec<Challenge> = vec![];
         while !left.is_empty() {
             let is_known = |name: &String| challenges.iter().any(|known| known.name == *name);
-            let is_ready =
-                |one: &&Definition| one.line.is_some() || one.references.iter().all(is_known);
+            let is_ready = |one: &&Definition| one.references.iter().all(is_known);
             let next = left.remove(left.iter().position(is_ready).unwrap_or(0));
-            self.check_line(next)?;
+            self.check_targets(next)?;
             if !next.name.ends_with(TARGETS) {
                 challenges.push(self.spell_out(next));
             }
@@ -301,16 +299,16 @@ impl Workspace {
         Ok(challenges)
     }
 
-    fn check_line(&self, definition: &Definition) -> Result<(), MakeError> {
-        let Definition { name, line: Some(line), references, .. } = definition else {
-            return Ok(());
-        };
+    /// Rejects a line of targets whose challenge doesn't exist, unless a stage includes that line by name.
+    fn check_targets(&self, definition: &Definition) -> Result<(), MakeError> {
+        let Definition { name, line: Some(line), .. } = definition else { return Ok(()) };
+        let Some(challenge) = name.strip_suffix(TARGETS) else { return Ok(()) };
         let is_helper = self.definitions.iter().any(|other| other.references.contains(name));
-        let challenge = name.strip_suffix(TARGETS).filter(|_| !is_helper);
-        let mut named = references.iter().map(String::as_str).chain(challenge);
-        let Some(other) = named.find(|other| self.find(other).is_none()) else { return Ok(()) };
+        if is_helper || self.find(challenge).is_some() {
+            return Ok(());
+        }
         reject(&format!(
-            "{}:{line}: no challenge is called `{other}`",
+            "{}:{line}: no challenge is called `{challenge}`",
             challenges_file(&self.root).display()
         ))
     }
@@ -340,7 +338,7 @@ impl Workspace {
     pub fn lineage<'a>(&'a self, name: &'a str) -> Vec<&'a str> {
         let mut lineage = vec![name];
         let mut current = name;
-        while let Some(definition) = self.find(current).filter(|one| one.is_own())
+        while let Some(definition) = self.find(current)
             && let Some(base) = definition.references.first()
             && !lineage.contains(&base.as_str())
         {
@@ -373,8 +371,8 @@ impl Workspace {
         };
         let advice = "use FROM= to name the stage to compare it with";
         let no_baseline = |why: &str| MakeError::Asked(format!("{stage} {why}: {advice}"));
-        let references = own.references.iter().filter(|_| own.is_own());
-        let named: Vec<&str> = own.previous.iter().chain(references).map(String::as_str).collect();
+        let named: Vec<&str> =
+            own.previous.iter().chain(&own.references).map(String::as_str).collect();
         if let Some(last) = named.last() {
             let before =
                 named.iter().copied().find(|name| *name == STARTER || self.stages().contains(name));

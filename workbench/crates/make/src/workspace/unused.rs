@@ -1,6 +1,6 @@
 //! Lines of `challenges.mk` that have no effect.
 //!
-//! An unused line normally causes only a note, because the user may still refer to it with `FLAGS='$(name)'`.
+//! An unused line normally causes only a note, because the user may be about to include it in a stage's `flags`.
 //! A likely typo is an error. For example, if `echo_targets` is misspelt as `echo_tragets`, we reject the challenge
 //! `echo`. Otherwise, a run could pass without meeting the challenge's performance targets.
 
@@ -66,18 +66,14 @@ fn is_challenge(definition: &Definition, definitions: &[Definition]) -> bool {
 /// Guesses the name that the user meant to give an unused line. Returns `None` if there is no likely candidate.
 fn intended_name(line: &Definition, definitions: &[Definition]) -> Option<String> {
     let challenges = definitions.iter().filter(|one| is_challenge(one, definitions));
-    let candidates = challenges.flat_map(|Definition { name, line: number, .. }| {
+    let candidates = challenges.filter_map(|Definition { name, line: number, .. }| {
         let lines_below = line.line.zip(*number).and_then(|(own, other)| own.checked_sub(other));
         let targets = format!("{name}{TARGETS}");
         let follows = lines_below == Some(1) && line.name.ends_with(TARGETS);
-        let as_targets = typos(&line.name, &targets)
+        let typos = typos(&line.name, &targets)
             .or(typos(&line.name, &format!("{TARGETS}{name}")))
-            .or(follows.then_some(usize::MAX));
-        // For example, `ehco += …` was probably meant to extend the challenge `echo`.
-        let as_addition = typos(&line.name, name).filter(|_| line.is_addition);
-        let lines_below = lines_below.unwrap_or(usize::MAX);
-        [(as_targets, targets), (as_addition, name.clone())]
-            .map(|(typos, name)| Some((typos?, lines_below, name)))
+            .or(follows.then_some(usize::MAX))?;
+        Some((typos, lines_below.unwrap_or(usize::MAX), targets))
     });
-    candidates.flatten().min().map(|(.., name)| name)
+    candidates.min().map(|(.., name)| name)
 }

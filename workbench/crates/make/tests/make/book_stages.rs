@@ -151,18 +151,14 @@ fn watch_does_not_change_the_challenge_of_a_book_stage() {
 #[test]
 fn a_readers_stage_with_the_same_name_wins_and_keeps_its_challenge() {
     let table = |flags: &str| format!("[package.metadata.stage]\nflags = \"{flags}\"\n");
-    for (table, line, theirs) in [
-        (table("$(echo) --rate 3"), "", "-w echo --node-count 1 --rate 3"),
-        (table("$(counter) --rate 3"), "", "-w g-counter --strict --rate 3"),
-        (String::new(), "", "-w g-counter --strict"),
-        (String::new(), "counter = $(echo)", "-w echo --node-count 1"),
+    for (table, theirs) in [
+        (table("$(echo) --rate 3"), "-w echo --node-count 1 --rate 3"),
+        (table("$(counter) --rate 3"), "-w g-counter --strict --rate 3"),
+        (String::new(), "-w g-counter --strict"),
     ] {
         let folder = with_counters(Folder::new());
         let challenges = folder.read("workbench/challenges.mk");
         own_counter(&folder, &table);
-        if !line.is_empty() {
-            folder.line(line);
-        }
         let run = folder.does("make run MODULE=counter");
         assert_contains(&run, &format!(" test {theirs} --bin built/counter "));
         assert_eq!(folder.workspace().own_stages(), ["counter"]);

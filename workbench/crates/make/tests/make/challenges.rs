@@ -28,10 +28,11 @@ fn flags(folder: &Folder, name: &str, draws: bool) -> String {
     folder.workspace().flags(name, FlagsFor::Workbench { draws }).expect(name).join(" ")
 }
 
-fn own_stage(folder: &Folder, name: &str, flags: &str) {
+/// Writes a stage's manifest with any TOML after `flags =`.
+fn write_manifest(folder: &Folder, name: &str, toml: &str) {
     folder.write(
         &format!("{name}/Cargo.toml"),
-        &format!("[package.metadata.stage]\nflags = {flags}\n"),
+        &format!("[package.metadata.stage]\nflags = {toml}\n"),
     );
 }
 
@@ -79,9 +80,10 @@ fn the_comment_of_a_new_stage_follows_its_challenge() {
 #[test]
 fn a_readers_flags_follow_the_targets_and_are_not_randomised() {
     let folder = Folder::new();
-    folder.line("a = -w echo\na_targets = --strict\nline = $(a) --rate 5");
-    own_stage(&folder, "adds", "'$(line) --loss 0.1'");
-    own_stage(&folder, "own", "'-w echo --rate 5'");
+    folder.line("a = -w echo\na_targets = --strict");
+    folder.own_stage("slow", "$(a) --rate 5");
+    write_manifest(&folder, "adds", "'$(slow) --loss 0.1'");
+    write_manifest(&folder, "own", "'-w echo --rate 5'");
     for (name, drawn) in [
         ("a", "-w echo --strict --draw"),
         ("adds", "-w echo --strict --draw --rate 5 --loss 0.1"),
@@ -99,39 +101,26 @@ fn the_flags_of_a_helper_line_are_not_randomised() {
         ("'$(echo) $(slow)'", "-w echo --node-count 1 --draw --latency 200"),
         ("'-w echo $(slow)'", "--draw --latency 200 -w echo"),
     ] {
-        own_stage(&folder, "mine", written);
+        write_manifest(&folder, "mine", written);
         assert_eq!(flags(&folder, "mine", true), expected);
     }
-}
-
-#[test]
-fn a_tutorial_challenge_can_be_extended_with_a_helper_line() {
-    let folder = Folder::new();
-    folder.line("slow = --rate 1\nsecond-stage += $(slow) --strict");
-    assert_eq!(flags(&folder, "second-stage", false), "-w broadcast --rate 10 --rate 1 --strict");
-    assert_eq!(folder.workspace().stage_before("second-stage").unwrap(), "echo");
-    assert_contains(
-        &folder.rejects("make remove MODULE=second-stage"),
-        "no such stage of your own",
-    );
 }
 
 #[test]
 fn churn_and_races_are_passed_only_to_commands_whose_seeds_vary_the_challenge() {
     let folder = Folder::new();
     folder.line("a = -w lin-kv\na_targets = --churn --races duel");
-    own_stage(&folder, "mine", "'$(a) --rate 5'");
+    write_manifest(&folder, "mine", "'$(a) --rate 5'");
     assert_eq!(flags(&folder, "mine", true), "-w lin-kv --churn --races duel --draw --rate 5");
     assert_eq!(flags(&folder, "mine", false), "-w lin-kv --rate 5");
 }
 
 #[test]
-fn lines_are_parsed_as_make_parses_them() {
+fn a_line_can_have_a_comment_be_continued_or_be_replaced() {
     for lines in [
         "a=-w echo --rate 5 # Slow.",
-        "a := -w echo \\\r\n    --rate '5'\r",
-        "a = -w kafka\na = -w echo\na += --rate 5\na ?= -w kafka",
-        "a = ${later} --rate 5\nlater = -w echo",
+        "a = -w echo \\\r\n    --rate '5'\r",
+        "a = -w kafka\na = -w echo --rate 5",
     ] {
         let folder = Folder::new();
         folder.line(lines);
@@ -143,7 +132,16 @@ fn lines_are_parsed_as_make_parses_them() {
 fn an_invalid_line_is_reported_with_its_number() {
     for (line, why) in [
         ("-w echo", "`-w echo` is not a challenge: write NAME = FLAGS"),
-        ("mine = $(ehco)", "no challenge is called `ehco`"),
+        ("echo += --strict", "`+=` is not supported: put all flags of echo into one line"),
+        ("echo ?= -w echo", "`?=` is not supported: "),
+        ("echo:=-w echo", "`:=` is not supported: "),
+        ("mine = ${echo}", "`mine` refers to another line"),
+        (
+            "mine = $(echo) --rate 5",
+            "`mine` refers to another line, which is not supported: spell out the flags. If mine is a stage of \
+             yours, delete the line, and write `flags = \"$(echo) --rate 5\"` under [package.metadata.stage] in \
+             mine/Cargo.toml",
+        ),
         ("ehco_targets = --strict", "no challenge is called `ehco`"),
     ] {
         let folder = Folder::new();
@@ -155,22 +153,21 @@ fn an_invalid_line_is_reported_with_its_number() {
 
 #[test]
 fn a_misspelt_line_rejects_only_the_challenge_that_it_was_meant_for() {
-    for (start, meant) in [
-        ("mine_target =", "mine_targets"),
-        ("mine-targets =", "mine_targets"),
-        ("Mine_targets =", "mine_targets"),
-        ("mine_tragets +=", "mine_targets"),
-        ("targets_mine =", "mine_targets"),
-        ("my_own_targets =", "mine_targets"),
-        ("mien +=", "mine"),
+    for name in [
+        "mine_target",
+        "mine-targets",
+        "Mine_targets",
+        "mine_tragets",
+        "targets_mine",
+        "my_own_targets",
     ] {
         let folder = Folder::new();
-        folder.line(&format!("mine = $(echo)\n{start} --strict"));
-        own_stage(&folder, "copy", "'$(mine)'");
+        folder.line(&format!("mine = -w echo\n{name} = --strict"));
+        write_manifest(&folder, "copy", "'$(mine)'");
         for line in ["make run MODULE=echo WORKLOAD=mine", "make watch MODULE=copy"] {
             let error = folder.rejects(line);
             assert_contains(&error, "challenges.mk:6: ");
-            assert_contains(&error, &format!("rename it to `{meant}`"));
+            assert_contains(&error, "rename it to `mine_targets`");
         }
         folder.does("make run MODULE=echo");
     }
@@ -179,8 +176,8 @@ fn a_misspelt_line_rejects_only_the_challenge_that_it_was_meant_for() {
 #[test]
 fn helper_lines_are_accepted_and_unused_ones_get_a_note() {
     let folder = Folder::new();
-    folder.line("mine = $(echo) $(mine-target)\nmine-target = --rate 5\nslow = --latency 9");
-    folder.line("mine_targets = $(shared_targets)\nshared_targets = --strict");
+    folder.line("mine-target = --rate 5\nshared_targets = --strict\nslow = --latency 9");
+    folder.own_stage("mine", "$(echo) $(mine-target) $(shared_targets)");
     assert_eq!(flags(&folder, "mine", false), "-w echo --node-count 1 --rate 5 --strict");
     folder.workspace().challenges().unwrap();
     let [note] = &folder.workspace().notes_on_unused_lines()[..] else { panic!("one note") };
@@ -197,7 +194,7 @@ fn stages_refer_to_each_other_in_any_order() {
         ("d", "'$(echo) -wg-set'"),
         ("echo", "'-w other'"),
     ] {
-        own_stage(&folder, name, flags);
+        write_manifest(&folder, name, flags);
     }
     let challenges = folder.workspace().challenges().unwrap();
     let found = challenges.iter().map(|one| (&*one.name, one.workload(), one.began_as.as_deref()));
@@ -221,9 +218,10 @@ fn an_invalid_stage_is_rejected_can_be_removed_and_affects_no_other() {
         ("'$(ehco)'", "mine=ehco: there is no such challenge. Choose from: echo "),
         ("'$(echo)'\ntargets = '--strict'", "has no key `targets`: add the targets to `flags`"),
         ("'$(echo)'\nprevius = 'echo'", "has no key `previus`: write `previous`"),
+        ("'${echo}'", "mine/Cargo.toml: `flags` doesn't support ${…}: "),
         ("'$(mine)'", "the flags of mine refer to themselves"),
     ] {
-        own_stage(&folder, "mine", flags);
+        write_manifest(&folder, "mine", flags);
         assert_contains(&folder.rejects("make watch MODULE=mine"), why);
         folder.does("make run MODULE=echo");
         folder.does("make remove MODULE=mine");
@@ -234,8 +232,8 @@ fn an_invalid_stage_is_rejected_can_be_removed_and_affects_no_other() {
 fn a_readers_stage_is_compared_with_the_stage_of_its_challenge() {
     let folder = Folder::new();
     folder.line("harder = -w echo");
-    folder.stage("mine", "$(echo)");
-    folder.stage("ahead", "$(harder)");
+    folder.own_stage("mine", "$(echo)");
+    folder.own_stage("ahead", "$(harder)");
     assert_eq!(folder.workspace().stage_before("mine").unwrap(), "echo");
     for (stage, why) in [
         ("echo", "echo is the first stage: use FROM="),

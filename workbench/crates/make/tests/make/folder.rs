@@ -97,6 +97,15 @@ impl Folder {
         self.line(&format!("{name} = {flags}"));
     }
 
+    /// Writes a reader's stage, which has its flags in its Cargo.toml.
+    pub fn own_stage(&self, name: &str, flags: &str) {
+        let manifest = format!(
+            "[package]\nname = \"{name}\"\n\n[package.metadata.stage]\nflags = \"{flags}\"\n"
+        );
+        self.write(&format!("{name}/Cargo.toml"), &manifest);
+        self.write(&format!("{name}/src/lib.rs"), "//! A server.\n");
+    }
+
     /// Like `stage`, for a book stage that is compared with `previous`.
     pub fn book_stage(&self, name: &str, flags: &str, previous: &str) {
         let manifest = format!(

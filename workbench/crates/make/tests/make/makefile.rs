@@ -7,7 +7,7 @@ const WORKBENCH: &str = "target/debug/workbench";
 #[test]
 fn make_alone_fits_a_terminal_and_lists_the_stages_in_order() {
     let folder = Folder::with_makefile();
-    folder.stage("a-readers-own", "$(echo)");
+    folder.own_stage("a-readers-own", "$(echo)");
     let text = format!("\n{}", folder.shell("make").succeeds());
     let targets = "run simulate sweep shrink watch report diff new remove test progress book help";
     for target in targets.split(' ') {
@@ -91,7 +91,7 @@ fn maelstrom_is_downloaded_once() {
 #[test]
 fn the_help_lists_the_stages_that_the_program_knows_and_builds_nothing() {
     let folder = Folder::with_makefile();
-    folder.line("harder := -w echo\necho = -w echo");
+    folder.line("harder=-w echo\necho = -w echo");
     folder.write("inline/Cargo.toml", "package.metadata = { stage.flags = '$(echo)' }");
     folder.write("inline/examples/simulate.rs", "");
     folder.write("broken/Cargo.toml", "[package.metadata.stage]\nflags = \"");
@@ -126,12 +126,18 @@ fn the_program_is_built_when_it_is_missing_or_older_than_its_source() {
 }
 
 #[test]
-fn flags_can_refer_to_a_challenge() {
+fn flags_can_refer_to_a_variable_but_not_to_a_challenge() {
     let folder = Folder::with_makefile();
-    folder.program(WORKBENCH, RECORDER);
-    folder.shell("make run MODULE=echo FLAGS='$(second-stage)'").succeeds();
+    for goal in ["run", "test"] {
+        for word in ["$(second-stage)", "${second-stage}"] {
+            let text =
+                folder.shell(&format!("make {goal} MODULE=echo FLAGS='--strict {word}'")).fails();
+            assert_contains(&text, "FLAGS= refers to `second-stage`, which is not a variable");
+        }
+    }
+    folder.shell("RATE=5 make run MODULE=echo FLAGS='--rate $(RATE)'").succeeds();
     let call = folder.called(WORKBENCH).expect("a run");
-    assert!(call.ends_with(" -w broadcast --rate 10"), "{call}");
+    assert!(call.ends_with(" --rate 5"), "{call}");
 }
 
 #[test]
@@ -366,7 +372,7 @@ fn diff_shows_added_removed_and_changed_files_but_not_the_crates_name() {
 #[test]
 fn soak_sweeps_the_last_stage_with_network_faults_whatever_the_environment_says() {
     let folder = Folder::with_makefile();
-    folder.stage("mine", "$(echo)");
+    folder.own_stage("mine", "$(echo)");
     let simulation = "target/debug/simulate-second-stage";
     folder.program(simulation, RECORDER);
     folder.program("bin/python3", RECORDER);

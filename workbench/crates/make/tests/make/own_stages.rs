@@ -250,11 +250,10 @@ fn a_new_stage_can_be_removed() {
     listing.retain(|path| !path.starts_with("target"));
     assert_eq!((listing, folder.read("workbench/challenges.mk")), before);
 
-    // Older stages have a line in challenges.mk. It is removed too, even if the folder was deleted by hand.
-    folder.stage("my-stage", "$(echo)");
-    std::fs::remove_dir_all(folder.path("my-stage")).expect("a folder of ours");
+    // A line of targets without its challenge would be an error.
+    folder.own_stage("my-stage", "$(echo)");
     folder.line("my-stage_targets = --strict \\\n    --max-failures 0");
-    assert_eq!(remove(&folder.workspace(), "my-stage").unwrap(), "Removed my-stage.\n");
+    folder.does("make remove MODULE=my-stage");
     assert_eq!(folder.read("workbench/challenges.mk"), before.1);
 }
 
@@ -271,7 +270,7 @@ fn a_stage_with_custom_flags_can_be_removed() {
 fn a_stage_that_others_need_is_not_removed() {
     let folder = with_echo();
     folder.does("make new MODULE=first FROM=echo");
-    folder.stage("second", "$(first)");
+    folder.own_stage("second", "$(first)");
     let before = folder.listing();
     for (name, why) in [
         ("echo", "it belongs to the tutorial"),

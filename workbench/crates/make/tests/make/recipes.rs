@@ -12,7 +12,7 @@ const CALLS: &str = include_str!("calls.txt");
 #[test]
 fn each_goal_starts_its_program_with_what_was_typed() {
     let folder = Folder::new();
-    folder.stage("mine", "$(second-stage)");
+    folder.own_stage("mine", "$(second-stage)");
     folder.line("harder = -w echo --rate 99\nharder_targets = --strict");
     folder.program("maelstrom/maelstrom", "");
     folder.write("store/index.html", "");

@@ -20,13 +20,15 @@ const OWN_TESTS: &str = "mine --tests -- --exact --skip no_rule_is_broken;";
 /// A committed workspace with the reader's stage `mine`. Its cargo records the calls that run tests. `cargo tree` is real.
 fn workspace() -> Folder {
     let folder = Folder::with_makefile();
-    folder.line("mine = $(echo)");
     for (path, name, dependency, dev_dependency) in PACKAGES {
         let mut manifest = format!("[package]\nname = '{name}'\nedition = '2024'\n");
         for (table, other) in [("dependencies", dependency), ("dev-dependencies", dev_dependency)] {
             if !other.is_empty() {
                 manifest += &format!("[{table}]\n{other}.path = {:?}\n", folder.path(other));
             }
+        }
+        if name == "mine" {
+            manifest += "[package.metadata.stage]\nflags = '$(echo)'\n";
         }
         folder.write(&format!("{path}/Cargo.toml"), &manifest);
         folder.write(&format!("{path}/src/lib.rs"), "");

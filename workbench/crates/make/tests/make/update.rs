@@ -16,9 +16,10 @@ fn diverged() -> (Folder, Folder) {
     // This is git's default on Windows. CRLF line endings would break the Makefile and the scripts.
     let clone = "git clone --quiet --config core.autocrlf=true";
     theirs.shell(&format!("{clone} '{}' .", ours.path("").display())).succeeds();
-    // The lock entry that cargo adds for any stage, and the line that older versions of `make new` added.
+    // The lock entry that cargo adds for any stage.
     theirs.write("Cargo.lock", "version = 4\n\n[[package]]\nname = \"mine\"\n");
-    theirs.stage("mine", "$(echo)");
+    theirs.own_stage("mine", "$(echo)");
+    theirs.line("assignment = -w echo --rate 5");
 
     ours.stage("third-stage", "-w echo --rate 3");
     ours.write("Cargo.lock", "version = 4\n\n[[package]]\nname = \"third-stage\"\n");
@@ -40,6 +41,7 @@ fn assert_updated(theirs: &Folder, ours: &Folder) {
     assert_eq!(theirs.read("Cargo.lock"), ours.read("Cargo.lock"));
     assert!(!theirs.read("workbench/crates/make/start.sh").contains('\r'));
     assert_eq!(theirs.workspace().own_stages(), ["mine"]);
+    assert!(theirs.workspace().is_listed("assignment"));
     assert_eq!(theirs.workspace().stage_before("third-stage").unwrap(), "second-stage");
 }
 
