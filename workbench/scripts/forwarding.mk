@@ -34,13 +34,9 @@ stray_word = $(firstword $(filter-out $(known_goals),$(MAKECMDGOALS)))
 stray_word_message = `$(stray_word)` is neither a goal nor part of a variable. \
 	Write values as in MODULE=echo FAULTS=partition,kill FLAGS="--rate 10"
 reject_stray_word = $(if $(stray_word),$(error $(stray_word_message)))
-# Releases have accepted any goal that make can build beside `test`, even the name of a folder.
-warn_of_stray_word = $(if $(stray_word),$(warning $(stray_word_message)))
 
 # Make would silently drop the word in FLAGS='$(echo_targets)', and the run could pass without those flags.
 flag_references = $(patsubst $$(%),%,$(filter $$(%),$(value FLAGS))) $(patsubst $${%},%,$(filter $${%},$(value FLAGS)))
 undefined_name = $(firstword $(foreach name_,$(flag_references),$(if $(filter undefined,$(origin $(name_))),$(name_))))
 reject_undefined_name = $(if $(undefined_name),$(error FLAGS= refers to `$(undefined_name)`, which is not a variable. \
 	Spell out the flags, or choose a challenge with CHALLENGE=))
-# The program notes the ignored variables that it can see, but not those of a makefile that includes ours.
-warn_of_defined_flags = $(if $(filter file,$(origin FLAGS)),$(warning `make test` uses FLAGS= only from the command line))

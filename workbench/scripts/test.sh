@@ -55,11 +55,8 @@ test_stage() {
     cargo build --package "$package" --package shared-features --bins $unoptimised ||
         { fail $? "$folder does not compile" && return; }
     code=0
-    # Whoever sets a variable such as CHALLENGE= or SEED= wants a verdict, whatever the stage is called. But beside
-    # another goal, the variable may be meant for that goal.
-    typed=${3:-MODULE}
-    [ "$2" = test ] || typed=MODULE
-    if contains "$failing_stages workbench/starter" "$folder" && contains "MODULE STAGE" "$typed"; then
+    # Whoever sets a variable such as CHALLENGE= or SEED= wants a verdict, whatever the stage is called.
+    if contains "$failing_stages workbench/starter" "$folder" && contains "MODULE STAGE" "${3:-MODULE}"; then
         result=skipped
         summarise "the challenge of $folder: in the book, it isn't meant to pass"
     else

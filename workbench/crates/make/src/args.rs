@@ -41,7 +41,7 @@ impl MakeArgs<'_> {
                     variable.name()
                 ));
             }
-            if goal.takes().contains(&variable) && !self.is_ignored_by_test(goal, variable) {
+            if goal.takes().contains(&variable) {
                 invocation = invocation.with(variable, &normalise(variable, &self.value(name))?);
             }
         }
@@ -61,49 +61,6 @@ impl MakeArgs<'_> {
         let values: String =
             names.iter().map(|name| format!("{name}={} ", self.value(name))).collect();
         (!names.is_empty()).then(|| format!("{values}{come} from the environment"))
-    }
-
-    /// A note for each variable that `make test` ignores, although the user may expect it to apply.
-    #[doc(hidden)]
-    pub fn notes_on_ignored(&self, goal: Goal) -> Vec<String> {
-        let mut notes = vec![];
-        for &variable in goal.takes() {
-            let (name, exported) = (variable.name(), variable.environment_name());
-            if !self.is_ignored_by_test(goal, variable) {
-                continue;
-            }
-            if let Some(other) = self.other_goal_with(goal, variable) {
-                notes.push(format!(
-                    "{name}= applies to `make {other}` here, but not to `make test`."
-                ));
-            } else if self.names_a_stage() && !self.value(exported).trim().is_empty() {
-                notes.push(format!(
-                    "`make test` ignores {exported} in the environment. To use it, write {name}= after the goal."
-                ));
-            }
-        }
-        notes
-    }
-
-    /// If `variable` is on the command line, returns another goal there that takes it.
-    #[doc(hidden)]
-    pub fn other_goal_with(&self, goal: Goal, variable: Variable) -> Option<&str> {
-        let mut others = self.goals.iter().copied().filter(|other| *other != goal.name());
-        others.find(|other| self.has(variable) && variables_of(other).contains(&variable))
-    }
-
-    /// Whether `goal` is `make test`, and a value is probably meant for other goals: it is exported, or `make test`
-    /// may be unable to use it. For example, `FLAGS="--jobs 1"` suits only a sweep.
-    fn is_ignored_by_test(&self, goal: Goal, variable: Variable) -> bool {
-        if goal != Goal::Test || variable == Stage {
-            return false;
-        }
-        let is_shared = self.other_goal_with(goal, variable).is_some();
-        !self.has(variable) || (is_shared && (variable == Flags || !self.names_a_stage()))
-    }
-
-    fn names_a_stage(&self) -> bool {
-        self.names.contains(&"STAGE") || self.applies(Goal::Test, Stage)
     }
 
     pub(crate) fn value(&self, name: &str) -> String {
@@ -156,6 +113,7 @@ impl MakeArgs<'_> {
             Port | AllowedHost => false,
             _ if goal == Goal::Lab && self.names.contains(&PUZZLE) => true,
             Stage => self.has(Bin),
+            // An exported seed or flag is probably meant for an experiment, and would change the verdict.
             _ if goal == Goal::Test => true,
             Bin => self.has(Stage) || (goal != Goal::Run && self.applies(goal, Stage)),
             Challenge => self.has(Scenario),

@@ -95,18 +95,10 @@ impl<'a> Call<'a> {
         Ok(Call { typed, folder: Path::new(folder), more_flags })
     }
 
-    /// Whether `CHALLENGE=` suits only another goal, as in `make test run MODULE=echo CHALLENGE=lock`.
-    fn has_untestable_challenge(&self, asked: &Invocation, workspace: &Workspace) -> bool {
-        asked.goal() == Goal::Test
-            && self.typed.other_goal_with(Goal::Test, Variable::Challenge).is_some()
-            && recipe::follow(&self.context(asked, workspace)).is_err()
-    }
-
     fn context(&self, asked: &'a Invocation, workspace: &'a Workspace) -> Context<'a> {
-        let ignores_flags = asked.goal() == Goal::Test && asked.get(Variable::Flags).is_none();
         Context {
             asked,
-            more_flags: if ignores_flags { &[] } else { self.more_flags },
+            more_flags: self.more_flags,
             typed_in: self.folder,
             workspace,
             builder: &Cargo,
@@ -126,16 +118,11 @@ fn follow_goal(workspace: &Workspace, goal: Goal, call: &Call) -> Result<LastSte
     if let Some(note) = call.typed.note(goal) {
         print_stderr(&note);
     }
-    let mut asked = call.typed.invocation(goal)?;
-    call.typed.notes_on_ignored(goal).iter().for_each(|note| print_stderr(note));
+    let asked = &call.typed.invocation(goal)?;
     let workspace = &prepare_stages(workspace)?;
-    if call.has_untestable_challenge(&asked, workspace) {
-        print_stderr("`make test` can't use this CHALLENGE=, so it tests the stage's own.");
-        asked = asked.without(Variable::Challenge);
-    }
-    recipe::notes(&asked, workspace).iter().for_each(|note| print_stderr(note));
+    recipe::notes(asked, workspace).iter().for_each(|note| print_stderr(note));
 
-    let make = &call.context(&asked, workspace);
+    let make = &call.context(asked, workspace);
     let last_step = recipe::follow(make)?;
     if let Some(note) = recipe::borrowing_note(make) {
         print_stderr(&note);
@@ -155,11 +142,8 @@ fn debug(workspace: &Workspace, call: &Call) -> Result<LastStep, MakeError> {
 
 /// `make test` has already followed its goal, so this prints no notes.
 fn assess(workspace: &Workspace, stage: &str, call: &Call) -> Result<LastStep, MakeError> {
-    let mut asked =
+    let asked =
         call.typed.invocation(Goal::Test)?.with(Variable::Stage, stage.trim_end_matches('/'));
-    if call.has_untestable_challenge(&asked, workspace) {
-        asked = asked.without(Variable::Challenge);
-    }
     recipe::assess(&call.context(&asked, workspace))
 }
 

@@ -205,6 +205,7 @@ fn a_stray_word_is_rejected_before_the_run_starts() {
         ("sweep MODULE=echo FLAGS=--strict false", "false"),
         ("run MODULE=echo –seed 1", "–seed"),
         ("run echo", "echo"),
+        ("test echo", "echo"),
     ] {
         let text = folder.shell(&format!("make {typed}")).fails();
         assert_contains(&text, &format!("`{word}` is neither a goal nor part of a variable"));

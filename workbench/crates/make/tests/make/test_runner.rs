@@ -135,29 +135,22 @@ fn a_teacher_can_choose_the_challenge_the_seeds_and_flags_of_one_stage() {
 }
 
 #[test]
-fn values_that_are_meant_for_other_goals_get_a_note() {
+fn make_test_ignores_exported_seeds_and_flags_but_shares_typed_ones_with_other_goals() {
     let folder = workspace();
-    folder.stage("lock", "-w lock");
-    folder.write("lock/workload.rs", "const NAME: &str = \"lock\";");
-    folder.simulation("lock");
-    for (command, note) in [
-        ("SEEDS=1 FLAGS=\"it's\" make test MODULE=mine", "ignores FLAGS in the environment"),
-        ("make sweep test MODULE=mine FLAGS='--jobs 1'", "FLAGS= applies to `make sweep` here"),
-        ("make test progress SEEDS=5", "SEEDS= applies to `make progress` here"),
-        ("make test run MODULE=mine CHALLENGE=lock", "can't use this CHALLENGE="),
-    ] {
-        assert_contains(&folder.shell(command).succeeds(), note);
-        let unchanged = "assess mine mine -- --reproduce-with make simulate MODULE=mine DRAW=yes";
-        assert_eq!(folder.called(SIMULATION).unwrap(), unchanged, "{command}");
-    }
+    folder.shell("SEEDS=1 FLAGS=\"it's\" make test MODULE=mine").succeeds();
+    let unchanged = "assess mine mine -- --reproduce-with make simulate MODULE=mine DRAW=yes";
+    assert_eq!(folder.called(SIMULATION).unwrap(), unchanged);
+
+    folder.shell("make sweep test MODULE=mine FLAGS=--strict").succeeds();
+    let call = folder.called(SIMULATION).unwrap();
+    assert!(call.starts_with("assess ") && call.ends_with(" --strict"), "{call}");
 }
 
 #[test]
 fn another_makefile_can_build_on_our_goals() {
     let folder = workspace();
     folder.write("ci.mk", "include Makefile\nci: test sweep\n");
-    assert!(!folder.shell("MODULE=mine make -f ci.mk ci").succeeds().contains("neither a goal"));
-    assert_contains(&folder.shell("make test mine").succeeds(), "`mine` is neither a goal");
+    folder.shell("MODULE=mine make -f ci.mk ci").succeeds();
 }
 
 #[test]
