@@ -28,7 +28,6 @@ pub struct Course<'a> {
 
 /// One challenge of the course.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct CourseStep {
     /// The name of the challenge.
     pub challenge: String,
@@ -43,13 +42,11 @@ pub struct CourseStep {
     /// The title of the part that starts with this step.
     pub part: Option<String>,
     /// The path of the page that follows its chapter in the book's contents. That page may have no challenge.
-    #[doc(hidden)]
     pub next_page: Option<String>,
 }
 
 /// How far the reader has come with a step.
 #[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum StepStatus<'a> {
     /// No stage has reached it.
     NotStarted,

@@ -70,11 +70,10 @@ named! {
     }
 }
 
-/// `make lab PUZZLE=…` selects a puzzle. This isn't a [`Variable`], because a new variant would be a breaking change.
+/// `make lab PUZZLE=…` selects a puzzle.
 pub(crate) const PUZZLE: &str = "PUZZLE";
 
-/// `make debug` is a [`Goal::Simulate`] in a debugger. Like `PUZZLE`, it and its own variables can't be variants.
-#[doc(hidden)]
+/// `make debug` is a [`Goal::Simulate`] in a debugger. It also takes `AT=` and `DEBUGGER=`.
 pub const DEBUG: &str = "debug";
 pub(crate) const AT: &str = "AT";
 pub(crate) const DEBUGGER: &str = "DEBUGGER";

@@ -20,7 +20,6 @@ use crate::workspace::{FlagsFor, WORKLOAD_FILE, Workspace, workload_in};
 const VERSIONS_FILE: &str = "book/checkers.txt";
 
 /// A `workload.rs` that is no longer the one of its challenge.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct OutdatedChecker {
     copy: PathBuf,
@@ -38,7 +37,6 @@ impl OutdatedChecker {
 }
 
 /// Compares the `workload.rs` of `stage` with the one that defines `challenge`. Whitespace doesn't count.
-#[doc(hidden)]
 pub fn outdated_checker(
     workspace: &Workspace,
     stage: &str,
@@ -76,7 +74,6 @@ fn have_same_verdicts(root: &Path, versions: [&str; 2]) -> bool {
 }
 
 /// The 64-bit FNV-1a hash of the words in `code`. Unlike the standard library's hashes, it never changes.
-#[doc(hidden)]
 pub fn checker_fingerprint(code: &str) -> String {
     let mut hash: u64 = 0xcbf2_9ce4_8422_2325;
     for byte in words(code).collect::<Vec<_>>().join(" ").bytes() {

@@ -14,18 +14,13 @@ mod replaced;
 mod rule_tests;
 mod source;
 
-#[doc(hidden)]
 pub use checker::{OutdatedChecker, checker_fingerprint, outdated_checker};
 pub use copies::rename_copies;
-#[doc(hidden)]
 pub use move_on::move_on;
 pub use name::crate_name;
 pub(crate) use new::files;
 pub use new::{NewStage, workload_code};
 pub use remove::remove;
-#[doc(hidden)]
-pub use replaced::touch_after_other_clone;
-pub use replaced::touch_replaced_files;
-#[doc(hidden)]
+pub use replaced::{touch_after_other_clone, touch_replaced_files};
 pub use rule_tests::{CHALLENGE_VARIABLE, has_opted_out, has_rule_tests, rule_test_command};
 pub(crate) use source::rename;

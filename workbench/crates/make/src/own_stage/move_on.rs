@@ -12,7 +12,6 @@ use crate::workspace::{Workspace, set_challenge};
 /// that the stage leaves behind, if it has passed one.
 ///
 /// Returns a note that announces the edits, or `None` if the stage's flags refer to no challenge, and so can't be edited.
-#[doc(hidden)]
 pub fn move_on(
     workspace: &Workspace,
     stage: &str,

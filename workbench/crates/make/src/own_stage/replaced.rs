@@ -46,7 +46,6 @@ pub fn touch_replaced_files(workspace: &Workspace) {
 
 /// Updates the times of all stages' files, if another clone was the last to build in cargo's target folder. Cargo can't
 /// tell the two clones' packages apart. `record` is a file in that folder.
-#[doc(hidden)]
 pub fn touch_after_other_clone(workspace: &Workspace, record: &Path) {
     let Ok(clone) = workspace.root().join(".").canonicalize() else { return };
     let clone = clone.display().to_string();

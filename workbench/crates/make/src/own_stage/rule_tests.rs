@@ -16,16 +16,14 @@ pub(super) const RULE_TESTS: &str = "tests/rules.rs";
 const LIBRARY: &str = "book-rules";
 
 /// The environment variable that tells the tests which challenge the stage faces.
-#[doc(hidden)]
 pub const CHALLENGE_VARIABLE: &str = "WORKBENCH_RULES_OF";
 
-#[doc(hidden)]
+/// Whether the stage has a file of rule tests.
 pub fn has_rule_tests(root: &Path, stage: &StageCrate) -> bool {
     root.join(&stage.folder).join(RULE_TESTS).is_file()
 }
 
 /// Whether the user has deleted a stage's rule tests, to say that its protocol isn't the chapter's.
-#[doc(hidden)]
 pub fn has_opted_out(root: &Path, stage: &StageCrate) -> bool {
     let manifest = Manifest::read(&root.join(stage.manifest()));
     !has_rule_tests(root, stage)
@@ -49,7 +47,6 @@ pub(super) fn add_rule_tests(root: &Path, stage: &str, challenge: &str) -> Resul
 }
 
 /// The cargo command that tests a stage against the rules of a challenge, or `None` if the stage has no rule tests.
-#[doc(hidden)]
 pub fn rule_test_command(root: &Path, stage: &StageCrate, challenge: &str) -> Option<Command> {
     let mut command = cargo();
     command.args(["test", "--package", &stage.package, "--test", "rules"]);

@@ -21,9 +21,7 @@ pub trait Builder {
     fn build(&self, build: &Build) -> Result<PathBuf, MakeError>;
 
     /// Builds `packages` and an optimised workbench, which real processes need at a high `--rate`. Returns their folder.
-    fn build_for_high_rate(&self, packages: &[&str]) -> Result<PathBuf, MakeError> {
-        self.build(&Build::programs(&[&["workbench"], packages].concat()))
-    }
+    fn build_for_high_rate(&self, packages: &[&str]) -> Result<PathBuf, MakeError>;
 
     /// Builds a fully optimised simulation of `stage`, for a sweep with these flags. Returns the output folder.
     fn build_for_long_sweep(&self, stage: &str, flags: &[String]) -> Result<PathBuf, MakeError>;

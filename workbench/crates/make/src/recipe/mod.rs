@@ -15,10 +15,8 @@ mod stages;
 use std::process::Command;
 
 pub use self::context::{Builder, Context};
-pub use self::names::notes;
-#[doc(hidden)]
-pub use self::names::stage_meant_by;
 use self::names::with_canonical_names;
+pub use self::names::{notes, stage_meant_by};
 use crate::args::MakeArgs;
 use crate::build::Profile;
 use crate::error::{MakeError, reject};
@@ -71,14 +69,12 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
 }
 
 /// The part of `make test` that decides whether the stage in `MODULE=` meets its challenge.
-#[doc(hidden)]
 pub fn assess(make: &Context) -> Result<LastStep, MakeError> {
     let make = &Context { asked: &with_canonical_names(make), ..*make };
     Ok(LastStep::Start(Box::new(runs::assess(make)?)))
 }
 
 /// The recipe of `make debug`.
-#[doc(hidden)]
 pub fn debug(make: &Context, typed: &MakeArgs) -> Result<LastStep, MakeError> {
     let make = &Context { asked: &with_canonical_names(make), ..*make };
     Ok(LastStep::Start(Box::new(debug::debug(make, typed)?)))
@@ -103,7 +99,6 @@ fn check_test(make: &Context) -> Result<(), MakeError> {
 }
 
 /// A note for a run whose checker comes from another stage.
-#[doc(hidden)]
 pub fn borrowing_note(make: &Context) -> Option<String> {
     custom_workload::note(&Context { asked: &with_canonical_names(make), ..*make })
 }

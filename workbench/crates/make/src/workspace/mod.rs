@@ -334,7 +334,6 @@ impl Workspace {
 
     /// A challenge, followed by the challenges that it extends with `$(…)`, down to one of the tutorial's, or one that
     /// spells out its flags. If `mine` has the flags `$(echo) --rate 5`, the result is `mine` and `echo`.
-    #[doc(hidden)]
     pub fn lineage<'a>(&'a self, name: &'a str) -> Vec<&'a str> {
         let mut lineage = vec![name];
         let mut current = name;

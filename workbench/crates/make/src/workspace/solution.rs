@@ -12,7 +12,6 @@ const FOLDER: &str = "book/solutions";
 
 /// A solution to an exercise, or a server that is wrong on purpose.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Solution {
     /// The name that `FROM=` takes.
     pub name: String,

@@ -32,7 +32,6 @@ pub(crate) const WORKLOAD_FILE: &str = "workload.rs";
 
 /// The crate of a stage.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct StageCrate {
     /// Its folder, relative to the workspace.
     pub folder: PathBuf,

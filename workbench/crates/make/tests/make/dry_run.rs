@@ -24,6 +24,10 @@ impl Builder for DryRun {
         Ok("built".into())
     }
 
+    fn build_for_high_rate(&self, packages: &[&str]) -> Result<PathBuf, MakeError> {
+        self.build(&Build::programs(&[&["workbench"], packages].concat()))
+    }
+
     fn build_for_long_sweep(&self, stage: &str, _flags: &[String]) -> Result<PathBuf, MakeError> {
         self.build(&Build::simulation(stage, Profile::LongSweep))
     }
