@@ -1,30 +1,28 @@
 //! Lists the book's source files, ignoring editors' temporary files.
 
 use std::ffi::OsStr;
-use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+
+use walkdir::WalkDir;
 
 /// All files in a folder and its subfolders, sorted. Skips broken symlinks and temporary files.
 pub fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
-    let mut folders = vec![folder.to_path_buf()];
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder)? {
-            let entry = entry?;
-            let path = entry.path();
-            if is_left_over(&entry.file_name()) {
-                continue;
-            }
-            if path.is_dir() {
-                folders.push(path);
-            } else if path.exists() {
-                files.push(path);
-            }
+    let walk = WalkDir::new(folder).min_depth(1).follow_links(true).sort_by_file_name();
+    for entry in walk.into_iter().filter_entry(|entry| !is_left_over(entry.file_name())) {
+        match entry {
+            Ok(entry) if entry.file_type().is_dir() => {}
+            Ok(entry) => files.push(entry.into_path()),
+            Err(error) if error.path().is_some_and(is_broken_link) => {}
+            Err(error) => return Err(error.into()),
         }
     }
-    files.sort();
     Ok(files)
+}
+
+fn is_broken_link(path: &Path) -> bool {
+    path.is_symlink() && !path.exists()
 }
 
 /// Whether this is a temporary file of an editor or a file manager, such as `.#page.md`,
