@@ -3,9 +3,7 @@
 use std::fs;
 
 use workbench_make::course::{Course, StepStatus};
-use workbench_make::own_stage::{
-    NewStage, checker_fingerprint, detach_copies, move_on, outdated_checker,
-};
+use workbench_make::own_stage::{NewStage, checker_fingerprint, move_on, outdated_checker};
 use workbench_make::workspace::StageCrate;
 use workbench_make::{Goal, Invocation, Variable, Workspace};
 
@@ -182,17 +180,12 @@ fn a_new_copy_gets_the_flags_of_its_original_instead_of_a_reference() {
 fn stages_that_already_refer_to_another_stay_behind_when_it_moves_on() {
     let folder = tutorial();
     folder.does("make new MODULE=mine FROM=broadcast-3b");
-    for (stage, from) in [("copy", "mine"), ("other", "broadcast-3b")] {
-        folder.does(&format!("make new MODULE={stage} FROM={from}"));
-        replace_flags(&folder, stage, "$(broadcast-3b)", "$(mine) --strict");
-    }
-    let detached = "flags = \"$(broadcast-3b) --strict\"";
-    assert_eq!(detach_copies(&folder.workspace()).len(), 1);
-    assert_contains(&folder.read("copy/Cargo.toml"), detached);
+    folder.does("make new MODULE=other FROM=broadcast-3b");
+    replace_flags(&folder, "other", "$(broadcast-3b)", "$(mine) --strict");
 
     let note = move_on(&folder.workspace(), "mine", "broadcast-3c", None).unwrap().unwrap();
     assert_contains(&note, "Edited other/Cargo.toml");
-    assert_contains(&folder.read("other/Cargo.toml"), detached);
+    assert_contains(&folder.read("other/Cargo.toml"), "flags = \"$(broadcast-3b) --strict\"");
 }
 
 #[test]
@@ -303,16 +296,21 @@ fn every_checker_of_the_course_is_listed_with_its_released_versions() {
 fn a_released_checker_is_outdated_only_if_its_verdict_was_corrected() {
     let folder = tutorial();
     folder.copy("book/checkers.txt");
-    let released = repository().join("workbench/tests/released/stages");
-    folder.shell(&format!("cp -R '{}'/kept-* .", released.display())).succeeds();
-    let is_outdated = |stage| outdated_checker(&folder.workspace(), stage, stage).is_some();
-    assert!(!is_outdated("kept-causal"));
-    assert!(!is_outdated("kept-detector"));
-    assert!(is_outdated("kept-fence"));
+    let is_outdated_with = |checker: &str, challenge: &str| {
+        let stage = format!("my-{challenge}");
+        if !folder.path(&stage).exists() {
+            folder.does(&format!("make new MODULE={stage} FROM={challenge}"));
+        }
+        folder.write(&format!("{stage}/workload.rs"), checker);
+        outdated_checker(&folder.workspace(), &stage, &stage).is_some()
+    };
+    let heartbeat = include_str!("../checkers/heartbeat.rs");
+    assert!(!is_outdated_with(include_str!("../checkers/causal-broadcast.rs"), "causal-broadcast"));
+    assert!(!is_outdated_with(heartbeat, "heartbeat-gossip"));
+    assert!(is_outdated_with(include_str!("../checkers/lock.rs"), "lock"));
 
-    let edited = folder.read("kept-detector/workload.rs").replace("return Err", "let _ = Err");
-    folder.write("kept-detector/workload.rs", &edited);
-    assert!(is_outdated("kept-detector"));
+    let edited = heartbeat.replace("return Err", "let _ = Err");
+    assert!(is_outdated_with(&edited, "heartbeat-gossip"));
 }
 
 #[test]

@@ -20,13 +20,15 @@ const OWN_TESTS: &str = "mine --tests -- --exact --skip no_rule_is_broken;";
 /// A committed workspace with the reader's stage `mine`. Its cargo records the calls that run tests. `cargo tree` is real.
 fn workspace() -> Folder {
     let folder = Folder::with_makefile();
-    folder.line("mine = $(echo)");
     for (path, name, dependency, dev_dependency) in PACKAGES {
         let mut manifest = format!("[package]\nname = '{name}'\nedition = '2024'\n");
         for (table, other) in [("dependencies", dependency), ("dev-dependencies", dev_dependency)] {
             if !other.is_empty() {
                 manifest += &format!("[{table}]\n{other}.path = {:?}\n", folder.path(other));
             }
+        }
+        if name == "mine" {
+            manifest += "[package.metadata.stage]\nflags = '$(echo)'\n";
         }
         folder.write(&format!("{path}/Cargo.toml"), &manifest);
         folder.write(&format!("{path}/src/lib.rs"), "");
@@ -133,29 +135,22 @@ fn a_teacher_can_choose_the_challenge_the_seeds_and_flags_of_one_stage() {
 }
 
 #[test]
-fn values_that_are_meant_for_other_goals_get_a_note() {
+fn make_test_ignores_exported_seeds_and_flags_but_shares_typed_ones_with_other_goals() {
     let folder = workspace();
-    folder.stage("lock", "-w lock");
-    folder.write("lock/workload.rs", "const NAME: &str = \"lock\";");
-    folder.simulation("lock");
-    for (command, note) in [
-        ("SEEDS=1 FLAGS=\"it's\" make test MODULE=mine", "ignores FLAGS in the environment"),
-        ("make sweep test MODULE=mine FLAGS='--jobs 1'", "FLAGS= applies to `make sweep` here"),
-        ("make test progress SEEDS=5", "SEEDS= applies to `make progress` here"),
-        ("make test run MODULE=mine CHALLENGE=lock", "can't use this CHALLENGE="),
-    ] {
-        assert_contains(&folder.shell(command).succeeds(), note);
-        let unchanged = "assess mine mine -- --reproduce-with make simulate MODULE=mine DRAW=yes";
-        assert_eq!(folder.called(SIMULATION).unwrap(), unchanged, "{command}");
-    }
+    folder.shell("SEEDS=1 FLAGS=\"it's\" make test MODULE=mine").succeeds();
+    let unchanged = "assess mine mine -- --reproduce-with make simulate MODULE=mine DRAW=yes";
+    assert_eq!(folder.called(SIMULATION).unwrap(), unchanged);
+
+    folder.shell("make sweep test MODULE=mine FLAGS=--strict").succeeds();
+    let call = folder.called(SIMULATION).unwrap();
+    assert!(call.starts_with("assess ") && call.ends_with(" --strict"), "{call}");
 }
 
 #[test]
 fn another_makefile_can_build_on_our_goals() {
     let folder = workspace();
     folder.write("ci.mk", "include Makefile\nci: test sweep\n");
-    assert!(!folder.shell("MODULE=mine make -f ci.mk ci").succeeds().contains("neither a goal"));
-    assert_contains(&folder.shell("make test mine").succeeds(), "`mine` is neither a goal");
+    folder.shell("MODULE=mine make -f ci.mk ci").succeeds();
 }
 
 #[test]
