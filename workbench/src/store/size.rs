@@ -1,12 +1,13 @@
 //! Measures the disk space of a store (the folder where runs are saved), and suggests pruning it if it is large.
 
 use std::collections::BTreeSet;
+use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
 use clap::ValueEnum;
 use runner::console::print_stderr;
+use walkdir::WalkDir;
 use world::error::Error;
 use world::json::file::read_value;
 use world::record::judgement::Judgement;
@@ -46,17 +47,10 @@ pub(crate) fn folders(root: &Path) -> Result<Vec<Folder>, Error> {
     folders.collect()
 }
 
-/// The disk space that a file or a whole folder uses.
-fn size(path: &Path) -> io::Result<u64> {
+/// The disk space that a whole folder uses.
+fn size(folder: &Path) -> io::Result<u64> {
     const BLOCK: u64 = 512;
-    let metadata = fs::symlink_metadata(path)?;
-    let mut bytes = metadata.blocks() * BLOCK;
-    if metadata.is_dir() {
-        for entry in fs::read_dir(path)? {
-            bytes += size(&entry?.path())?;
-        }
-    }
-    Ok(bytes)
+    WalkDir::new(folder).into_iter().map(|entry| Ok(entry?.metadata()?.blocks() * BLOCK)).sum()
 }
 
 pub(crate) fn print_hint(root: &Path, command: &str) {
