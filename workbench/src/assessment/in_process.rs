@@ -10,10 +10,11 @@ use runner::cluster::tasks::Program;
 use runner::console::print_stderr;
 use runner::system::without_test_capture;
 use runner::virtual_time::state_leak_evidence;
+use workbench_make::shell::quoted;
 use workbench_make::workspace::FlagsFor;
 use world::error::Error;
 use world::plan::scenario::ScenarioFile;
-use world::text::{quoted, wrap};
+use world::text::wrap;
 
 use super::{
     Assessed, Assessor, Assignment, ProgressListener, RuleTests, SweepEnd, Tester, default_seeds,

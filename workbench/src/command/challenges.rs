@@ -2,9 +2,9 @@
 
 use clap::{Args, ValueEnum};
 use runner::console::print_stderr;
+use workbench_make::shell::quoted;
 use workbench_make::workspace::FlagsFor;
 use world::error::Error;
-use world::text::quoted;
 
 use super::exit::{HELP_WIDTH, print};
 use crate::challenge::{CONSENSUS_CHALLENGES, Catalogue};

@@ -1,7 +1,8 @@
 //! Flags that take a list. Repeating such a flag extends the list, unless `--reset-FLAG` comes in between.
 
 use clap::{Arg, ArgAction};
-use world::text::{escape_control, quoted};
+use workbench_make::shell::quoted;
+use world::text::escape_control;
 
 use super::words::{own, values};
 use super::{FAULTS, KEYS, WORKLOAD};

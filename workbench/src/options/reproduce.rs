@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::{env, fmt};
 
+use workbench_make::shell::quoted;
 use workbench_make::{Goal, Invocation, Variable};
-use world::text::quoted;
 
 use super::words::{add_flags, has, without_flags};
 use super::{Drawing, Options};

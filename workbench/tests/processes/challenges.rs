@@ -40,7 +40,7 @@ fn workbench_in(folder: &Path, line: &str) -> (Option<i32>, String) {
     command.args(workbench_make::shell::words(line)).current_dir(folder).stdin(Stdio::null());
     let output = command.env(RUN_AS_NODE, "good").output().expect("the workbench");
     let text = String::from_utf8([output.stderr, output.stdout].concat()).expect("text");
-    let program = world::text::quoted(command.get_program().display());
+    let program = workbench_make::shell::quoted(command.get_program().display());
     (output.status.code(), text.replace(&program, "workbench"))
 }
 
@@ -129,7 +129,7 @@ fn a_sweep_prints_a_short_command_that_reproduces_its_run() {
         let run = fs::read(folder.path().join(run).join("run.json")).expect("a run");
         (text, serde_json::from_slice::<serde_json::Value>(&run).expect("JSON"))
     };
-    let node = world::text::quoted(this_program().display());
+    let node = workbench_make::shell::quoted(this_program().display());
     let flags = "--challenge echo --time-limit 0.7";
     let reply = r#"'{"type":"echo_ok","echo":"no"}'"#;
     let wrong = format!("env {RUN_AS_NODE}=answers {node} echo {reply} 1");
@@ -154,7 +154,7 @@ fn a_printed_command_outlives_the_link_to_the_latest_run() {
         assert_eq!(status, Some(1), "{line}:\n{text}");
         text
     };
-    let node = world::text::quoted(this_program().display());
+    let node = workbench_make::shell::quoted(this_program().display());
     let reply = r#"'{"type":"echo_ok","echo":"no"}'"#;
     let rest =
         format!("--store 'my runs' --bin env -- {RUN_AS_NODE}=answers {node} echo {reply} 1");

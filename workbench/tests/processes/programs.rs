@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use world::text::quoted;
+use workbench_make::shell::quoted;
 
 use crate::harness::{Launcher, this_program};
 

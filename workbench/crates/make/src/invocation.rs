@@ -150,16 +150,18 @@ impl fmt::Display for Invocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(format!("make {}", self.goal.name()).trim_end())?;
         for word in &self.other_words {
-            write!(f, " {}", shell::word(word))?;
+            write!(f, " {}", shell::quoted(word))?;
         }
         if let Some(name) = self.puzzle() {
-            write!(f, " {PUZZLE}={}", shell::word(&name.replace('$', "$$")))?;
+            write!(f, " {PUZZLE}={}", shell::quoted(name.replace('$', "$$")))?;
         }
         for &variable in Variable::ALL {
             let Some(value) = self.get(variable) else { continue };
-            let quoted = if variable == Flags { shell::in_quotes } else { shell::word };
             // Double each `$`, because make would expand a single one.
-            write!(f, " {}={}", variable.name(), quoted(&value.replace('$', "$$")))?;
+            let value = value.replace('$', "$$");
+            let value =
+                if variable == Flags { shell::in_quotes(&value) } else { shell::quoted(value) };
+            write!(f, " {}={value}", variable.name())?;
         }
         Ok(())
     }

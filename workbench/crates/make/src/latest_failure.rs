@@ -34,7 +34,7 @@ pub fn debugging_advice(command: &str) -> String {
 /// Like [`debugging_advice`], with a `moment` at which to stop, such as `n1@2.392`.
 pub fn debugging_advice_at(command: &str, moment: &str) -> String {
     match debugging_advice(command).strip_suffix('\n') {
-        Some(advice) => format!("{advice} {AT}={}\n", shell::word(moment)),
+        Some(advice) => format!("{advice} {AT}={}\n", shell::quoted(moment)),
         None => String::new(),
     }
 }

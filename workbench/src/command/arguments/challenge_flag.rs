@@ -91,7 +91,7 @@ fn check_flags(
     } else if let Some(word) = stray_word(command, &flags) {
         format!("`{}` is neither a flag nor a flag's value: remove it", escape_control(word))
     } else if values(&flags, WORKLOAD).is_empty() && typed.value(WORKLOAD).is_none() {
-        "there is no workload: add `-w NAME`, or include a challenge, as in `$(echo)`".to_owned()
+        "there is no workload: add `-w NAME`".to_owned()
     } else {
         return Ok(());
     };

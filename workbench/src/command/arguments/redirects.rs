@@ -7,7 +7,8 @@
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Command, Error, ValueEnum};
 use runner::cluster::reaper;
-use world::text::{escape_control, joined, quoted, wrap};
+use workbench_make::shell::quoted;
+use world::text::{escape_control, joined, wrap};
 use world::workload::{Workload, WorkloadKind};
 
 use super::challenge_flag::expands;

@@ -1,7 +1,7 @@
 //! A command line before clap parses it.
 
 use clap::Command;
-use world::text::quoted;
+use workbench_make::shell::quoted;
 
 use crate::options::words::{has, own, values};
 

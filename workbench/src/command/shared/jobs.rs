@@ -6,9 +6,9 @@
 use std::env;
 
 use clap::Args;
+use workbench_make::shell::quoted;
 use workbench_make::{Invocation, Variable};
 use world::numbers::whole;
-use world::text::quoted;
 
 // Don't make this a doc comment: clap would print it as the command's help.
 #[derive(Debug, Clone, Copy, Default, Args)]

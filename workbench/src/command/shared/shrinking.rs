@@ -10,10 +10,11 @@ use common::Mutex;
 use runner::cluster::program::NodeCommand;
 use runner::cluster::tasks::Program;
 use tokio::time::Instant;
+use workbench_make::shell::quoted;
 use workbench_make::{Goal, Invocation, Variable};
 use world::error::Error;
 use world::plan::scenario::ScenarioFile;
-use world::text::{counted, quoted};
+use world::text::counted;
 
 use super::background::{Background, Interrupt, POLL};
 use super::status_line::StatusLine;

@@ -16,7 +16,8 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use runner::console::print_stderr;
-use world::text::{quoted, wrap};
+use workbench_make::shell::quoted;
+use world::text::wrap;
 
 /// A sentence that names a source which has changed since `program` was built, if there is one.
 pub fn describe(program: &Path) -> Option<String> {

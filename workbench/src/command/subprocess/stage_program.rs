@@ -8,9 +8,9 @@ use runner::console::Terminal;
 use tokio::process::Command;
 use workbench_make::build::{Build, Profile, simulation_of};
 use workbench_make::own_stage::{rule_test_command, touch_replaced_files};
+use workbench_make::shell::quoted;
 use workbench_make::workspace::{StageCrate, Workspace};
 use world::error::{Error, WRONG_ARGUMENTS};
-use world::text::quoted;
 
 use super::cargo;
 use super::child::{self, Finished};

@@ -16,7 +16,8 @@ use std::path::{self, Path, PathBuf};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
-use world::text::quoted;
+use walkdir::{DirEntry, WalkDir};
+use workbench_make::shell::quoted;
 
 use super::authors::{Authors, Change};
 use super::script::is_script;
@@ -220,26 +221,19 @@ fn build_inputs(dep_info: &Path) -> Vec<OsString> {
     inputs.flat_map(with_manifest).map(OsString::from).collect()
 }
 
-/// Collects the files in `roots`, searching folders recursively. Follows links, but searches each folder only once.
+/// Collects the files in `roots`, and in `depth` levels of subfolders. Follows links.
 fn search(roots: &[PathBuf], counts: Filter, depth: usize) -> SourceFiles {
-    let with_metadata = |path: PathBuf| fs::metadata(&path).ok().map(|metadata| (path, metadata));
-    let (mut files, mut searched) = (SourceFiles::new(), BTreeSet::new());
-    let mut found: Vec<_> =
-        roots.iter().cloned().filter_map(with_metadata).map(|root| (root, 0)).collect();
-    while let Some(((path, metadata), level)) = found.pop() {
-        if metadata.is_file() {
-            files.insert(path.into(), stamp(&metadata));
-        } else if level <= depth
-            && !is_target_folder(&path)
-            && searched.insert((metadata.dev(), metadata.ino()))
-        {
-            let entries = fs::read_dir(&path).into_iter().flatten().flatten();
-            let entries = entries.filter_map(|entry| with_metadata(entry.path()));
-            found.extend(
-                entries
-                    .filter(|(path, metadata)| counts(path, metadata))
-                    .map(|entry| (entry, level + 1)),
-            );
+    let is_watched = |entry: &DirEntry| {
+        let counts = || entry.metadata().is_ok_and(|metadata| counts(entry.path(), &metadata));
+        (entry.depth() == 0 || counts()) && !is_target_folder(entry.path())
+    };
+    let mut files = SourceFiles::new();
+    for root in roots {
+        let walk = WalkDir::new(root).follow_links(true).max_depth(depth.saturating_add(1));
+        for entry in walk.into_iter().filter_entry(is_watched).flatten() {
+            if let Some(metadata) = entry.metadata().ok().filter(Metadata::is_file) {
+                files.insert(entry.into_path().into(), stamp(&metadata));
+            }
         }
     }
     files

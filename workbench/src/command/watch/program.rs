@@ -11,9 +11,9 @@ use chrono::Local;
 use runner::cluster::program::NodeCommand;
 use runner::console::Terminal;
 use tokio::process::Command;
+use workbench_make::shell::quoted;
 use world::compact::CollectCompact;
 use world::error::Error;
-use world::text::quoted;
 
 use super::script::is_script;
 use crate::command::subprocess::child;

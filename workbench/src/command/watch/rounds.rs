@@ -11,8 +11,9 @@ use runner::console::{Terminal, print_stderr};
 use runner::run::ctrl_c::CtrlC;
 use tokio::sync::mpsc::Receiver;
 use tokio::time::sleep;
+use workbench_make::shell::quoted;
 use world::error::Error;
-use world::text::{quoted, wrap};
+use world::text::wrap;
 
 use super::authors::Change;
 use super::changes::{FileChanges, announcement};

@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 
 use runner::cluster::program::NodeCommand;
 use tokio::process::Command;
+use workbench_make::shell::quoted;
 use world::error::Error;
-use world::text::{joined, quoted};
+use world::text::joined;
 
 use super::changes::FileChanges;
 use super::program::WatchedProgram;

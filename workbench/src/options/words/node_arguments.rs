@@ -14,8 +14,9 @@ use std::path::Path;
 
 use clap::error::ErrorKind;
 use clap::{Arg, Command, Error};
+use workbench_make::shell::quoted;
 use workbench_make::{Goal, Variable};
-use world::text::{escape_control, quoted};
+use world::text::escape_control;
 
 /// Fails if a word that was meant for `command` would go to the node. The error says what to write instead.
 pub(super) fn check_node_arguments(command: &Command, words: &[&str]) -> Result<(), Error> {

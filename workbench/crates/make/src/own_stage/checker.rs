@@ -88,8 +88,8 @@ fn words(code: &str) -> impl Iterator<Item = &str> {
 
 impl fmt::Display for OutdatedChecker {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let [copy, original, backup] = [&self.copy, &self.original, &self.backup]
-            .map(|path| shell::word(&path.display().to_string()));
+        let [copy, original, backup] =
+            [&self.copy, &self.original, &self.backup].map(|path| shell::quoted(path.display()));
         writeln!(f, "{copy} differs from {original}, the challenge's checker.")?;
         write!(
             f,

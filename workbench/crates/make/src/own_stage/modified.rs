@@ -14,7 +14,7 @@ pub(super) fn warning(root: &Path, sources: &[PathBuf], name: &str) -> Option<St
          git stash push -- {}\n  \
          make remove MODULE={name}\n",
         files.join(", "),
-        files.iter().map(|file| shell::word(file)).collect::<Vec<_>>().join(" ")
+        files.iter().map(shell::quoted).collect::<Vec<_>>().join(" ")
     ))
 }
 

@@ -20,7 +20,7 @@ impl Workspace {
         let mut detached = Definition::default();
         self.inline(definition, &mut detached)?;
         let references = detached.references.iter().map(|name| format!("$({name})"));
-        let flags = detached.flags.iter().map(|word| shell::word(word));
+        let flags = detached.flags.iter().map(shell::quoted);
         Some(references.chain(flags).collect::<Vec<_>>().join(" "))
     }
 

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 
 use rustix::io::Errno;
 use tokio::process::{Child, Command};
+use workbench_make::shell::quoted;
 use world::error::Error;
-use world::text::quoted;
 
 /// The command that starts a node.
 #[derive(Debug, Clone)]

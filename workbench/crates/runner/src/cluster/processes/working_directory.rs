@@ -3,7 +3,7 @@
 use std::path::{Component, Path, PathBuf};
 use std::{env, fs};
 
-use world::text::quoted;
+use workbench_make::shell::quoted;
 
 use super::program::NodeCommand;
 

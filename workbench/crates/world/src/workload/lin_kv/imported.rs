@@ -6,7 +6,7 @@ use super::explain::ImpossibleAnswers;
 use crate::checker::Verdict;
 use crate::json::value::JsonValue;
 use crate::record::history::{Event, History, Kind, Process};
-use crate::text::{counted, listed, quoted};
+use crate::text::{counted, listed};
 use crate::workload::explanation::Reason;
 use crate::workload::imported::{Conclusion, Effort, ImportedHistory, Notation};
 
@@ -119,10 +119,7 @@ fn initial_value_hint(key: &NumberedKey, failing: usize, notation: &Notation) ->
         call.kind.writes().is_some_and(|written| written == found || has_completed)
     });
     let value = notation.term(key.values[found].filter(|_| !is_ruled_out)?);
-    (value == notation.value(key.values[found]?)).then(|| {
-        format!(
-            "If registers start at {value} instead of nil, pass --initial-value={}",
-            quoted(&value)
-        )
-    })
+    let is_shown_in_full = value == notation.value(key.values[found]?);
+    let word = shlex::try_quote(&value).ok().filter(|_| is_shown_in_full)?;
+    Some(format!("If registers start at {value} instead of nil, pass --initial-value={word}"))
 }
