@@ -3,7 +3,7 @@
 use std::io::{self, BufRead, BufReader, Read};
 use std::{fmt, iter};
 
-use serde::de::{DeserializeOwned, Deserializer, Error as _, SeqAccess, Visitor};
+use serde::de::{DeserializeOwned, Deserializer, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 
 use crate::encoding::{decoded, not_utf_8, read_text};
@@ -29,7 +29,16 @@ pub fn read_list(
     take: &mut dyn FnMut(&str) -> Result<(), String>,
 ) -> io::Result<()> {
     let mut json = serde_json::Deserializer::from_reader(BufReader::new(decoded(file)));
-    let list = json.deserialize_seq(Items(take));
+    let mut count = 0;
+    let mut rejection = None;
+    let list = json.deserialize_seq(Items(|item: &str| {
+        count += 1;
+        rejection = take(item).err();
+        rejection.is_none()
+    }));
+    if let Some(why) = rejection {
+        return Err(invalid(format!("item {count}: {why}")));
+    }
     list.and_then(|()| json.end()).map_err(|error| parse_error(error, 0))
 }
 
@@ -107,19 +116,21 @@ fn invalid(what: String) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, what)
 }
 
-/// A visitor that calls its function with the text of each item of an array, and stops at the first error.
-struct Items<'a>(&'a mut dyn FnMut(&str) -> Result<(), String>);
+/// A visitor that calls `F` with the text of each item of an array, until it returns false.
+struct Items<F>(F);
 
-impl<'de> Visitor<'de> for Items<'_> {
+impl<'de, F: FnMut(&str) -> bool> Visitor<'de> for Items<F> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a list")
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<(), A::Error> {
+    fn visit_seq<A: SeqAccess<'de>>(mut self, mut items: A) -> Result<(), A::Error> {
         while let Some(item) = items.next_element::<Box<RawValue>>()? {
-            (self.0)(item.get()).map_err(A::Error::custom)?;
+            if !(self.0)(item.get()) {
+                break;
+            }
         }
         Ok(())
     }
@@ -164,14 +175,14 @@ mod tests {
     }
 
     #[test]
-    fn errors_in_a_list_name_their_line() {
+    fn errors_in_a_list_say_where_they_are() {
         for (text, what) in [
             (
                 "[{\"a\":1},\n{\"a\":2}",
                 "it ends in the middle of an array, and the rest is missing",
             ),
-            ("[{\"a\":1},\n{\"a\":2},\n{\"c\":3}]", "line 3: not an item"),
-            ("[\n{\"a\":1},\n\n{\"c\":3},\n{\"a\":1}]", "line 4: not an item"),
+            ("[{\"a\":1},\n{\"a\":2},\n{\"c\":3}]", "item 3: not an item"),
+            ("[\n{\"a\":1},\n\n{\"c\":3},\n{\"a\":1}]", "item 2: not an item"),
             ("[{\"a\":1},\n{\"a\":2},]", "line 2: trailing comma"),
             ("[{\"a\":1},\n{\"a\":2}\n{\"a\":3}]", "line 3: expected `,` or `]`"),
             ("[{\"a\":1}]\n]", "line 2: trailing characters"),
