@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 use world::error::Error;
 use world::workload::custom::PLACEHOLDER;
 
-use super::format::Numbered;
+use super::format::WithFormat;
 use crate::store::Store;
 
 const IS_CUSTOM: &str = "is-custom-workload";
@@ -19,7 +19,7 @@ pub fn write(
     info: &impl Serialize,
     custom: Option<&str>,
 ) -> Result<(), Error> {
-    let info = Numbered::new(info);
+    let info = WithFormat::new(info);
     let Some(custom) = custom else { return store.write_pretty(name, &info) };
     let mut json = serde_json::json!(info);
     (json["workload"], json[IS_CUSTOM]) = (custom.into(), true.into());

@@ -62,14 +62,14 @@ fn has_first_outcomes(store: &Store) -> Result<bool, Error> {
 
 /// The contents of `run.json` or `sweep.json`, after the number of the current format.
 #[derive(Serialize)]
-pub(super) struct Numbered<T> {
+pub(super) struct WithFormat<T> {
     format: u64,
     #[serde(flatten)]
     contents: T,
 }
 
-impl<T> Numbered<T> {
-    pub fn new(contents: T) -> Numbered<T> {
-        Numbered { format: Format::CURRENT as u64, contents }
+impl<T> WithFormat<T> {
+    pub fn new(contents: T) -> WithFormat<T> {
+        WithFormat { format: Format::CURRENT as u64, contents }
     }
 }

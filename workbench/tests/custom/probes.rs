@@ -165,7 +165,8 @@ fn a_sweep_of_valid_runs_is_unknown_if_nearly_all_were_rarely_served() {
         for (outcome, count) in outcomes.iter().zip(counts) {
             (0..count).for_each(|_| tally.add(outcome.clone()));
         }
-        let summary = tally.verdict_rows(&"-w echo".parse().unwrap()).to_string();
+        let options = "-w echo".parse().unwrap();
+        let summary = tally.verdict_rows(&options).to_string() + &tally.closing_rows(&options);
         assert_eq!(tally.exit_status(), verdict.exit_status(), "{summary}");
         assert_eq!(summary.contains("unknown, because"), verdict == Verdict::Unknown, "{summary}");
         assert_eq!(summary.contains("rarely-served"), has_warning, "{summary}");

@@ -321,7 +321,7 @@ fn a_challenge_with_a_stray_word_is_rejected() {
         ("echo", "write `$(echo)`"),
         ("$(echo) --rate 7 fast", "mine/Cargo.toml: `fast` is neither"),
         ("$(echo) --strict fast", "`fast` is neither"),
-        ("$(echo) –-rate 7", "`--rate`"),
+        ("$(echo) –-rate 7", "starts with U+2013"),
         ("--rate 7", "there is no workload"),
     ] {
         let manifest = format!("[package.metadata.stage]\nflags = '{flags}'\n");

@@ -176,12 +176,11 @@ mod tests {
     /// What follows the challenge `met`, for a reader whose only stage is called `stage`.
     fn after(met: &str, stage: &str) -> Option<NextChallenge> {
         let folder = tempfile::tempdir().unwrap();
-        let manifest = format!("[package.metadata.stage]\nflags = '$({met})'\n");
+        let manifest = format!("package.description = 'Your own stage'\npackage.metadata.stage.flags = '$({met})'");
         for (parent, name, text) in [
             ("workbench", "challenges.mk", "a = -w echo\nb = -w echo --rate 9\nc = -w kafka\n"),
             ("book", "course.toml", "a = {}\nb = { continues = 'a' }\nc = {}\n"),
             (stage, "Cargo.toml", &manifest),
-            (&format!("{stage}/tests"), "challenge.rs", ""),
         ] {
             fs::create_dir(folder.path().join(parent)).unwrap();
             fs::write(folder.path().join(parent).join(name), text).unwrap();

@@ -26,7 +26,7 @@ fn unknown_words_stay_in_a_command() {
         Invocation::read("make -C 'my clone' simulate MODULE=a CARGO=c").expect("a command");
     assert_eq!(
         command.with_goal(Goal::Shrink).to_string(),
-        "make shrink -C \"my clone\" CARGO=c MODULE=a"
+        "make shrink -C 'my clone' CARGO=c MODULE=a"
     );
 }
 

@@ -45,7 +45,7 @@ impl Sweep {
         let mut tally = Tally::default();
         (1..=SEEDS).for_each(|seed| tally.add(judge_seed(program, &options, seed)));
         assert_eq!(tally.first_failing(), None);
-        let printed = tally.closing_rows(&options);
+        let printed = tally.verdict_rows(&options).to_string() + &tally.closing_rows(&options);
         let number_after = |label: &str| {
             let (_, rest) = printed.split_once(label).expect(&printed);
             rest.split_whitespace().next().and_then(|word| word.parse().ok()).expect(&printed)
