@@ -21,12 +21,10 @@ test_with_random_seeds() {
         --package common --package workbench --package contract-tests --tests
 }
 
-# Killed nodes wait for a random number of the nemesis's steps. At the stage's own interval, a rare seed keeps them all
-# down for almost the whole run, whose verdict is then unknown. A shorter interval makes that far less likely.
 sweep_with_network_faults() {
     stage=$(sh workbench/crates/make/start.sh --last-stage) || return
     ${MAKE:-make} --no-print-directory sweep MODULE="$stage" WORKLOAD= SCENARIO= SEED= DRAW=no SEEDS="${SEEDS:-100000}" \
-        FLAGS="--loss 0.2 --duplicate 0.2 --latency 50 --latency-dist exponential --nemesis-interval 0.5"
+        FLAGS="--loss 0.2 --duplicate 0.2 --latency 50 --latency-dist exponential"
 }
 
 # Parts that name the same packages share their builds.
