@@ -133,7 +133,7 @@ fn a_sweep_finds_a_conflict_and_it_shrinks() {
     assert_eq!(failed.failure.as_deref(), Some("conflicting-claims"));
     let shrunk = shrink(Effort::Full, &program, &options, failed.seed, |_| true).unwrap();
     assert_eq!(shrunk.failure, FailureKind::Found(Finding::CONFLICTING_CLAIMS));
-    assert_eq!(shrunk.case.size(), "2 operations, 1 node and 1 kill");
+    assert_eq!(shrunk.case.size(), "1 operation, 1 node and 1 kill");
 }
 
 /// Claims to be the leader as soon as it starts.

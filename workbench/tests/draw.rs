@@ -75,7 +75,7 @@ fn nothing_is_randomised_without_the_flag_or_with_a_target() {
         ("backup-sync", "--draw"),
         ("broadcast-3b", "--draw --max-msgs-per-op 9"),
     ] {
-        let given = Options { drawing: Drawing::Off, ..options(challenge, more) };
+        let given = Options { drawing: Drawing::Off, ..options(challenge, more) }.for_seed(1);
         assert!(drawn(challenge, more).iter().all(|run| *run == given), "{challenge} {more}");
     }
 }
@@ -84,7 +84,7 @@ fn nothing_is_randomised_without_the_flag_or_with_a_target() {
 fn a_message_limit_applies_to_runs_of_the_unchanged_challenge() {
     let mut limited = drawn("kafka-5c", "--draw");
     limited.retain(|run| run.targets.max_msgs_per_op.is_some());
-    assert_eq!(limited, vec![options("kafka-5c", ""); 5]);
+    assert_eq!(limited, vec![options("kafka-5c", "").for_seed(1); 5]);
 }
 
 #[test]

@@ -49,7 +49,6 @@ fn each_step_is_a_line_of_the_scenario_and_cut_links_accumulate() {
     let expected = r#"workload = "broadcast"
 node-count = 3
 latency = 100
-strict = true
 excuse-outages = true
 
 steps = [
@@ -173,7 +172,7 @@ fn a_shrunk_experiment_still_fails_and_keeps_its_requirements() {
     assert_eq!(smallest["experiment"]["steps"].as_array().unwrap().len(), 2);
     let run = ask(json!({"run": smallest["experiment"]})).unwrap();
     assert_eq!(run["verdict"]["kind"], "invalid");
-    assert!(run["scenario"].as_str().unwrap().contains("strict = true"));
+    assert!(run["scenario"].as_str().unwrap().contains("excuse-outages = true"));
 }
 
 #[test]

@@ -80,8 +80,8 @@ impl Violation {
     /// Says that the run had nothing to judge. Return this last, once you have found no real violation. `what` completes
     /// "Not tested: …", as in `failover, because no node was killed`.
     ///
-    /// The run stays valid, with the warning `vacuous`. If that is true of every run in a sweep, the sweep's verdict is
-    /// unknown, unless the runs follow a scenario.
+    /// The run's verdict is unknown, with the finding `vacuous`. A sweep accepts such runs if enough others are valid. A
+    /// scenario stays valid, because its author chose the faults.
     pub fn untested(what: impl fmt::Display) -> Violation {
         Violation(Objection::new(ObjectionKind::Untested, what.to_string()))
     }

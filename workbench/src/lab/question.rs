@@ -75,7 +75,7 @@ fn smallest(program: &Program, experiment: &Experiment) -> Result<serde_json::Va
     let shrunk = shrink(Effort::Brief, program, &options, seed, |_| true)?;
     let Case { options: small, seed, scenario } = shrunk.case;
     // Shrinking drops the checks that are unrelated to the failure. Restore them, because the user may edit the result.
-    let Options { strict, availability, targets, .. } = options;
-    let small = Options { seed: Some(seed), strict, availability, targets, ..small };
+    let Options { availability, targets, .. } = options;
+    let small = Options { seed: Some(seed), availability, targets, ..small };
     Ok(json!({"experiment": Experiment::of(&small, &scenario), "nodes": small.nodes.count()}))
 }

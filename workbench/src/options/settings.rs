@@ -64,10 +64,10 @@ impl Options {
         let mut options = Options { seed, ..self.clone() };
         // In a scenario, `--consensus` does just one thing: it adds the rule that reads must find every written key.
         // Omit the flag if it would make no difference.
-        options.added_mut().consensus = self.requires_keys();
+        options.added_mut().consensus &= self.requires_keys();
         // A scenario generates no operations. Keep `--read-fraction` only if it makes the checks more lenient.
         options.added_mut().read_fraction.take_if(|_| !self.is_mostly_reads());
-        let mut given = given(&options);
+        let mut given = values(&options);
         given.insert(workload_flag::NAME.into(), self.workload().name().into());
         let settings = keys().into_iter().filter_map(|flag| {
             let (name, value) = given.remove_entry(flag.get_long()?)?;
@@ -91,8 +91,15 @@ fn keys() -> Vec<Arg> {
     [workload, others].concat()
 }
 
-/// The flags that were given, with their values as on a command line. A switch has the value `true`.
+/// Like [`values`], but without the switches that are off.
 pub(super) fn given(flags: &impl Serialize) -> BTreeMap<String, String> {
+    let mut given = values(flags);
+    given.retain(|_, value| value != "false");
+    given
+}
+
+/// The flags that have a value, with that value as on a command line. A switch is `true` or `false`.
+fn values(flags: &impl Serialize) -> BTreeMap<String, String> {
     let Ok(Json::Object(flags)) = serde_json::to_value(flags) else { return BTreeMap::new() };
     let given = flags.into_iter().filter_map(|(name, value)| Some((name, word(&value)?)));
     given.collect()
@@ -101,7 +108,7 @@ pub(super) fn given(flags: &impl Serialize) -> BTreeMap<String, String> {
 /// Formats a value for a command line. Returns `None` for a flag that is not set.
 fn word(value: &Json) -> Option<String> {
     match value {
-        Json::Null | Json::Bool(false) => None,
+        Json::Null => None,
         Json::String(text) => Some(text.clone()),
         // Format a float without a trailing `.0`, so that 30.0 becomes 30.
         Json::Number(number) if !number.is_u64() => {
@@ -111,7 +118,7 @@ fn word(value: &Json) -> Option<String> {
             let words: Vec<String> = list.iter().filter_map(word).collect();
             (!words.is_empty()).then(|| words.join(","))
         }
-        Json::Bool(true) | Json::Number(_) | Json::Object(_) => Some(value.to_string()),
+        Json::Bool(_) | Json::Number(_) | Json::Object(_) => Some(value.to_string()),
     }
 }
 
@@ -133,7 +140,7 @@ mod tests {
     #[test]
     fn flags_survive_a_round_trip_through_a_scenario() {
         let flags = "-w broadcast --nodes a,b --concurrency 3 --topology line --latency 70 --latency-until 2.5 \
-                     --latency-dist uniform --loss 0.1 --duplicate 0.25 --availability 0.5 --strict \
+                     --latency-dist uniform --loss 0.1 --duplicate 0.25 --availability 0.5 --strict=false \
                      --max-msgs-per-op 9.5 --max-median-latency 100 --max-latency 200 --seed 7 --key-count 3 \
                      --consistency-models read-committed,prefix";
         let options: Options = flags.parse().unwrap();

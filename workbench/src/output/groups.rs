@@ -86,9 +86,9 @@ impl RunGroups {
     /// Adds a run. Call this in the order of the seeds.
     pub fn add(&mut self, outcome: &SeedOutcome) {
         if outcome.is_valid() {
-            self.pass(outcome)
-        } else {
-            self.fail(outcome)
+            self.pass(outcome);
+        } else if outcome.counts_against() {
+            self.fail(outcome);
         }
         self.warn(outcome);
     }

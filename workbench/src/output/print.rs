@@ -4,17 +4,20 @@ use std::path::Path;
 
 use anstyle::Style;
 use world::error::Error;
+use world::record::history::History;
 use world::text::wrap;
 use world::workload::{Explanation, Results};
 
 use super::rows::Rows;
 use super::run_info::RunInfo;
 use super::summary::{outage_entry, summary};
+use crate::output::stricter::notes_on_run;
 
 /// Renders the summary, with the extra `rows`. `store` and `report` are the paths to print, and `style` colours the verdict.
 pub(crate) fn render_summary(
     info: &RunInfo,
     results: &Results,
+    history: &History,
     rows: &str,
     explanation: &Explanation,
     store: &Path,
@@ -30,8 +33,12 @@ pub(crate) fn render_summary(
     let caveats: String = caveats.collect();
     let heading = if caveats.is_empty() { "" } else { "\nThis run may mislead\n" };
     let explanation = explanation.in_words(&info.partitions);
+    let notes = notes_on_run(info, Some(results), history);
+    let notes: String = notes.iter().map(|note| format!("\n{}", wrap("", "", note))).collect();
     let verdict = results.verdict.last_line();
-    format!("\n{summary}{rows}{paths}{explanation}{heading}{caveats}\n{style}{verdict}{style:#}\n")
+    format!(
+        "\n{summary}{rows}{paths}{explanation}{heading}{caveats}{notes}\n{style}{verdict}{style:#}\n"
+    )
 }
 
 /// Renders a sentence that says where the run and its report are stored. It is printed when a run has no verdict.

@@ -37,6 +37,9 @@ pub struct RunInfo {
     pub availability: Option<Availability>,
     /// Whether the wrong replies that Maelstrom tolerates made the run invalid (`--strict`).
     pub strict: bool,
+    /// See [`Input::needs_evidence`].
+    #[serde(default)]
+    pub needs_evidence: bool,
     /// The run's targets, such as limits on messages and latency.
     #[serde(default)]
     pub targets: Targets,
@@ -102,6 +105,7 @@ impl RunInfo {
             nodes: options.nodes.clone(),
             availability: options.availability,
             strict: options.strict,
+            needs_evidence: options.strict,
             targets: options.targets,
             workload_options: options.workload_options.clone(),
             outcome,
@@ -164,6 +168,7 @@ impl RunInfo {
             unexpected_replies: &self.unexpected_replies,
             availability: self.availability,
             strict: self.strict,
+            needs_evidence: self.needs_evidence,
             targets: self.targets,
             options: &self.workload_options,
         }

@@ -87,6 +87,9 @@ pub(crate) const DIRECTED_RACE: &str = "directed-race";
 /// The extra finding for a vacuous run of a scenario, which may test as little as its author likes. It isn't shown.
 pub(crate) const VACUOUS_SCENARIO: &str = "vacuous-scenario";
 
+/// Marks an unknown run whose faults or requests happened to leave nothing to judge. It is counted, but doesn't fail.
+pub(crate) const NOTHING_TO_JUDGE: &str = "nothing-to-judge";
+
 /// The finding for a run with a panic or an uncaught exception in a node's log.
 pub(crate) const PANICS: &str = "panics";
 
@@ -140,7 +143,16 @@ impl SeedOutcome {
 
     /// Whether the run failed. A run on an overloaded machine doesn't count.
     pub(crate) fn has_failed(&self) -> bool {
-        !self.is_valid() && self.failure.as_deref() != Some(OVERLOAD)
+        self.counts_against() && self.failure.as_deref() != Some(OVERLOAD)
+    }
+
+    /// Whether the run keeps its sweep from passing.
+    pub(crate) fn counts_against(&self) -> bool {
+        !self.is_valid() && !self.had_nothing_to_judge()
+    }
+
+    pub(crate) fn had_nothing_to_judge(&self) -> bool {
+        self.findings.iter().any(|name| name == NOTHING_TO_JUDGE)
     }
 
     /// Whether the run stalled or exceeded a limit on resources. Unlike a storm, such a run is too expensive to repeat.

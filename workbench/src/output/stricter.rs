@@ -12,17 +12,33 @@ use world::workload::{Results, WorkloadKind, WorkloadOptions};
 
 use super::run_info::{RunInfo, RunOutcome};
 use super::seed_outcome::SeedOutcome;
+use super::tolerated::AFTER_INVALID_OUTPUT;
 use crate::options::{NamedRace, Options};
 
 /// The findings that can make a verdict unknown, although Maelstrom would call the run valid.
 const LITTLE_EVIDENCE: [Finding; 3] =
     [Finding::UNTESTED, Finding::RARELY_SERVED, Finding::MISSED_TARGETS];
 
+/// The findings that fail a run without any flag of ours.
+const STRICT_BY_DEFAULT: [Finding; 10] = [
+    Finding::INCOMPLETE,
+    Finding::MALFORMED_REPLIES,
+    Finding::MISSING_KEYS,
+    Finding::NOT_SERVING,
+    Finding::ODD_READS,
+    Finding::UNTESTED,
+    Finding("altered-reply"),
+    Finding("false-errors"),
+    Finding("unexplained-reads"),
+    Finding("unwritten-value"),
+];
+
 pub(crate) type NotesBySeed = BTreeMap<u64, Vec<String>>;
 
 /// What the notes need to know about a run that isn't valid.
 struct FailedRun<'a> {
     race: Option<NamedRace>,
+    is_strict: bool,
     /// `None` for a custom workload, which Maelstrom can't run at all.
     workload: Option<WorkloadKind>,
     workload_options: &'a WorkloadOptions,
@@ -47,6 +63,14 @@ impl FailedRun<'_> {
                 "Maelstrom makes no final reads, so it may miss this write cycle.".to_owned(),
             );
         }
+        if self.findings.contains(&Finding::MISSING_KEYS.name()) {
+            return Some(self.not_checked(Finding::MISSING_KEYS.name()));
+        }
+        if self.failure == Some(Finding::INVALID_OUTPUT.name()) {
+            return Some(format!(
+                "{AFTER_INVALID_OUTPUT} To skip such lines, pass --strict=false."
+            ));
+        }
         if self.findings.iter().any(|finding| is_checked_by_maelstrom(finding, workload)) {
             return None;
         }
@@ -63,7 +87,15 @@ impl FailedRun<'_> {
                 "Maelstrom lets requests fail, unless it is run with --availability.".to_owned(),
             );
         }
-        Some(format!("The finding `{finding}` is not checked by Maelstrom."))
+        Some(self.not_checked(finding))
+    }
+
+    fn not_checked(&self, finding: &str) -> String {
+        let mut note = format!("The finding `{finding}` is not checked by Maelstrom.");
+        if self.is_strict && STRICT_BY_DEFAULT.iter().any(|strict| strict.name() == finding) {
+            note += " For Maelstrom's verdict, pass only its flags and --strict=false.";
+        }
+        note
     }
 }
 
@@ -79,6 +111,7 @@ pub(crate) fn notes_on_run(
     let findings = results.map(Results::findings).unwrap_or_default();
     let run = FailedRun {
         race: info.race,
+        is_strict: info.strict,
         workload: history.judgement().is_none().then_some(info.workload),
         workload_options: &info.workload_options,
         failure: results.and_then(Results::deciding_finding).map(|finding| finding.0),
@@ -95,6 +128,7 @@ pub(crate) fn notes_on_seed(options: &Options, outcome: &SeedOutcome) -> Vec<Str
     let options = options.for_seed(outcome.seed);
     let run = FailedRun {
         race: options.race(),
+        is_strict: options.strict,
         workload: options.built_in_workload(),
         workload_options: &options.workload_options,
         failure: outcome.failure.as_deref().filter(|_| outcome.is_measured()),

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use world::checker::{Availability, AvailabilityResults, Counts, Failures, Verdict};
-use world::record::history::{Failure, History, Value, with_reason};
+use world::record::history::{Failure, History, with_reason};
 use world::record::holds;
 use world::record::invalid_output::{InvalidOutput, InvalidOutputOf};
 use world::record::journal::MessageCounts;
@@ -81,30 +81,6 @@ pub(crate) fn hold_entry(history: &History) -> String {
     let (mut summary, holds) = (Summary::default(), holds::describe(history));
     summary.list("Holds", holds, MAX_LISTED, |more| format!("{more} more, in history.txt"));
     summary.0.to_string()
-}
-
-/// A warning for a valid run in which values spread between nodes without any message. Empty for other runs.
-pub(crate) fn side_channel_entry(results: &Results, history: &History) -> String {
-    let mut summary = Summary::default();
-    if results.verdict == Verdict::Valid
-        && results.net.traffic.servers.sent == 0
-        && results.workload.values().is_some_and(|values| values.incomplete.is_empty())
-        && results.workload.operation().is_some_and(|add| has_spread(history, add.f))
-    {
-        let words = "values reached other nodes without any message: partitions don't affect sockets or shared files";
-        summary.line("Warning", words);
-    }
-    summary.0.to_string()
-}
-
-/// Whether a node returned a value that a client had sent to another node. `add` is the operation that adds a value.
-fn has_spread(history: &History, add: &str) -> bool {
-    let adds = history.pairs().filter(|(_, invocation, _)| invocation.f == add);
-    let origins: Vec<usize> = adds.map(|(operation, ..)| operation.node).collect();
-    history.pairs().any(|(read, _, completion)| {
-        let Some(Value::Set(values)) = completion.map(|event| &event.value) else { return false };
-        values.issued().ones().any(|value| origins.get(value) != Some(&read.node))
-    })
 }
 
 /// The summary's rows about panics in the nodes' logs. Empty if there were none.

@@ -7,6 +7,7 @@ use world::checker::{Finding, at_points};
 use world::text::counted;
 
 use super::seed_outcome::{FEW_OPERATIONS, VACUOUS_SCENARIO};
+use crate::output::seed_outcome::NOTHING_TO_JUDGE;
 
 /// Faults can keep a correct cluster from serving in many runs, but it must serve in at least one run of this many.
 const RUNS_PER_SERVED_RUN: u64 = 25;
@@ -61,22 +62,26 @@ pub struct Spread {
 }
 
 impl SweepNumbers {
-    /// How many runs were not valid.
+    /// How many runs were not valid, apart from those that had nothing to judge.
     pub fn failed(&self) -> u64 {
-        self.runs.saturating_sub(self.valid)
+        self.runs.saturating_sub(self.valid).saturating_sub(self.unjudged())
     }
 
-    /// Explains why the sweep's verdict is unknown although all of its runs are valid, if that is so.
+    /// How many of the unknown runs had nothing to judge.
+    pub fn unjudged(&self) -> u64 {
+        self.findings.get(NOTHING_TO_JUDGE).copied().unwrap_or_default()
+    }
+
+    /// Explains why the sweep's verdict is unknown although none of its runs has failed, if that is so.
     pub(crate) fn missing_evidence(&self) -> Option<String> {
         let count = |name: &str| self.findings.get(name).copied().unwrap_or_default();
-        if self.runs > 0
-            && count(Finding::VACUOUS.name()) == self.runs
-            && count(VACUOUS_SCENARIO) == 0
-        {
+        let is_vacuous =
+            count(Finding::VACUOUS.name()) == self.runs && count(VACUOUS_SCENARIO) == 0;
+        if self.runs > 0 && (is_vacuous || self.unjudged() == self.runs) {
             return Some("the checker had nothing to judge in any run".to_owned());
         }
-        let runs = self.valid.saturating_sub(count(FEW_OPERATIONS));
-        let rarely_served = count(Finding::RARELY_SERVED.name());
+        let runs = (self.valid + self.unjudged()).saturating_sub(count(FEW_OPERATIONS));
+        let rarely_served = count(Finding::RARELY_SERVED.name()) + self.unjudged();
         (self.failed() == 0 && runs >= RUNS_PER_SERVED_RUN && is_rarely_served(rarely_served, runs)).then(|| {
             format!("too few requests were answered in {rarely_served} of the {runs} runs that are large enough to tell")
         })
@@ -88,6 +93,13 @@ impl SweepNumbers {
             return format!("No run failed, but {why}");
         }
         match (self.failed(), self.runs) {
+            (0, _) if self.unjudged() > 0 => {
+                format!(
+                    "No run failed: {} valid, and {} with nothing to judge",
+                    self.valid,
+                    self.unjudged()
+                )
+            }
             (0, 1) => "The only run is valid".to_owned(),
             (0, runs) => format!("All {} are valid", counted(runs, "run")),
             (failed, runs) => format!("{failed} of {} failed", counted(runs, "run")),

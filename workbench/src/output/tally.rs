@@ -22,6 +22,8 @@ const MAX_LISTED: usize = 3;
 #[derive(Debug, Default)]
 pub struct Tally {
     runs: u64,
+    /// How many runs keep the sweep from passing.
+    failed: u64,
     endless: u64,
     has_runaway: bool,
     /// The number of runs with each verdict. Runs without a verdict are stored under `None`.
@@ -74,6 +76,7 @@ impl Tally {
     /// Adds an outcome. Call this in the order of the seeds.
     pub fn add(&mut self, outcome: SeedOutcome) {
         self.runs += 1;
+        self.failed += u64::from(outcome.counts_against());
         self.slept.push(outcome.slept);
         self.endless += u64::from(outcome.is_endless);
         self.has_runaway |= outcome.is_runaway();
@@ -95,7 +98,7 @@ impl Tally {
             let never = outcome.has_values() && outcome.converged_millis.is_none();
             self.never_converged += u64::from(never);
         }
-        if outcome.is_measured() && !outcome.is_valid() {
+        if outcome.is_measured() && outcome.counts_against() {
             self.first_failing.get_or_insert(outcome.seed);
         }
         if outcome.verdict == Some(Verdict::Invalid) {
@@ -120,10 +123,9 @@ impl Tally {
         self.has_runaway
     }
 
-    /// How many runs are valid, and how many are not.
+    /// How many runs are valid or had nothing to judge, and how many are left.
     pub fn counts(&self) -> (u64, u64) {
-        let valid = self.verdicts.get(&Some(Verdict::Valid)).copied().unwrap_or_default();
-        (valid, self.runs - valid)
+        (self.runs - self.failed, self.failed)
     }
 
     /// The first seed whose run has a verdict and is not valid.
@@ -144,6 +146,9 @@ impl Tally {
         }
         if self.numbers().missing_evidence().is_some() {
             return Verdict::Unknown.exit_status();
+        }
+        if self.failed == 0 {
+            return Verdict::Valid.exit_status();
         }
         Verdict::merge(self.verdicts.keys().flatten().copied()).exit_status()
     }
@@ -183,8 +188,12 @@ impl Tally {
             verdicts.map(|(verdict, count)| format!("{count} {}", name(verdict))).collect();
         let mut rows = Rows::default();
         rows.add("Runs", format!("{}: {}", self.runs, verdicts.join(", ")));
-        if let Some(why) = self.numbers().missing_evidence() {
+        let numbers = self.numbers();
+        if let Some(why) = numbers.missing_evidence() {
             rows.add("Verdict", format!("unknown, because {why}"));
+        } else if numbers.unjudged() > 0 {
+            let runs = counted(numbers.unjudged(), "unknown run");
+            rows.add("", format!("{runs} happened to have nothing to judge, which is no failure"));
         }
         if self.says_enough() {
             rows.add("", "the sweep stopped early, because more runs would be just as expensive");

@@ -38,8 +38,9 @@ impl VerdictSign {
         match numbers {
             SweepNumbers { invalid: 1.., .. } => VerdictSign::INVALID,
             SweepNumbers { no_verdict: 1.., .. } => VerdictSign::NONE,
-            SweepNumbers { unknown: 1.., .. } => VerdictSign::UNKNOWN,
-            _ if numbers.missing_evidence().is_some() => VerdictSign::UNKNOWN,
+            _ if numbers.failed() > 0 || numbers.missing_evidence().is_some() => {
+                VerdictSign::UNKNOWN
+            }
             _ => VerdictSign::VALID,
         }
     }

@@ -35,8 +35,9 @@ use crate::options::Options;
 use crate::output::run_info::RunInfo;
 pub use crate::output::seed_outcome::SeedOutcome;
 use crate::output::seed_outcome::{
-    CLOSED_CLIENT, DIRECTED_RACE, FEW_OPERATIONS, OVERLOAD, PANICS, PartitionOutcome, SERDE_ERRORS,
-    UNMEASURED_KEY_SHARE, UNREADABLE_REPLIES, UNTRIED_RESTARTS, VACUOUS_SCENARIO,
+    CLOSED_CLIENT, DIRECTED_RACE, FEW_OPERATIONS, NOTHING_TO_JUDGE, OVERLOAD, PANICS,
+    PartitionOutcome, SERDE_ERRORS, UNMEASURED_KEY_SHARE, UNREADABLE_REPLIES, UNTRIED_RESTARTS,
+    VACUOUS_SCENARIO,
 };
 use crate::output::tolerated::avoidable_reply;
 use crate::process_pool::{ProcessPool, ProcessRun};
@@ -159,6 +160,9 @@ fn findings_for_sweep(options: &Options, results: &Results) -> Vec<&'static str>
     }
     if options.scenario.is_some() && findings.contains(&Finding::VACUOUS.name()) {
         findings.push(VACUOUS_SCENARIO);
+    }
+    if options.scenario.is_none() && results.had_nothing_to_judge() {
+        findings.push(NOTHING_TO_JUDGE);
     }
     let has_key_share = results.targets.iter().any(|target| target.name == HOT_KEY);
     let is_untested = is_valid && findings.contains(&Finding::UNTESTED.name());

@@ -103,7 +103,7 @@ pub fn invalid_broadcast() -> Run {
 
 /// Three nodes return the sum of two adds.
 pub fn valid_counter() -> Run {
-    let mut run = Run::new().traffic(10, 10);
+    let mut run = Run::new().traffic(14, 10);
     for (process, delta) in [(0, 4), (1, 3)] {
         let add = run.invoke_json(0, process, "add", json!(delta));
         run.ok(1, add, json!(delta));

@@ -165,6 +165,7 @@ impl Run {
             unexpected_replies: &InvalidOutput::new(),
             availability: self.availability,
             strict: self.strict,
+            needs_evidence: self.strict,
             targets: self.targets,
             options: &self.options,
         })

@@ -67,7 +67,7 @@ fn run<const BUG: u8>(options: &Options, seed: u64) -> JudgedRun {
 }
 
 fn assert_regression_test<const BUG: u8>(finding: Finding, max_operations: usize) {
-    let flags = "-w lin-kv --node-count 1 --concurrency 2n --time-limit 7 --rate 20";
+    let flags = "-w lin-kv --node-count 1 --concurrency 2n --time-limit 7 --rate 20 --strict=false";
     let options: Options = flags.parse().unwrap();
     for seed in 1..=5 {
         let shrunk =

@@ -79,7 +79,8 @@ fn a_sweep_needs_one_run_that_tested_something_unless_it_has_a_scenario() {
     });
     let scenario = format!("workload = 'needs-faults'\nnodes = ['a']\nsteps = [{TAKE}]");
     let scenario = scenario_options(scenario);
-    assert_eq!(sweep(&[&calm, &calm]), (2, true));
+    assert_eq!(judge_seed(&Program::of::<Counter>(), &calm, 1).verdict, Some(Verdict::Unknown));
+    assert_eq!(sweep(&[&calm, &calm]), (2, false));
     assert_eq!(sweep(&[&calm, &faulty]), (0, false));
     assert_eq!(sweep(&[&scenario]), (0, true));
 }

@@ -12,6 +12,7 @@ mod read_fraction;
 mod reconfiguration;
 mod skew_and_recovery;
 mod steady_state;
+mod strict;
 
 use common::Handler;
 use runner::cluster::tasks::Program;

@@ -23,16 +23,22 @@ fn clients_only_read_and_write() {
 
 #[test]
 fn a_missing_key_after_an_acknowledged_write_is_a_violation_only_with_the_flag() {
-    assert_eq!(run_scenario::<WithoutCas>(MISSED_WRITE).results.verdict, Verdict::Valid);
-    let run = run_scenario::<WithoutCas>(&format!("no-cas = true\n{MISSED_WRITE}"));
+    assert_eq!(
+        run_scenario::<WithoutCas>(&format!("strict = false\n{MISSED_WRITE}")).results.verdict,
+        Verdict::Valid
+    );
+    let run = run_scenario::<WithoutCas>(&format!("strict = false\nno-cas = true\n{MISSED_WRITE}"));
     assert_eq!(findings(&run), ["not-linearizable"]);
     insta::assert_snapshot!(explanation(&run));
 }
 
 #[test]
 fn a_read_of_null_counts_as_a_missing_key() {
-    assert_eq!(run_scenario::<ReadsNull>(MISSED_WRITE).results.verdict, Verdict::Valid);
-    let run = run_scenario::<ReadsNull>(&format!("no-cas = true\n{MISSED_WRITE}"));
+    assert_eq!(
+        run_scenario::<ReadsNull>(&format!("strict = false\n{MISSED_WRITE}")).results.verdict,
+        Verdict::Valid
+    );
+    let run = run_scenario::<ReadsNull>(&format!("strict = false\nno-cas = true\n{MISSED_WRITE}"));
     assert_eq!(findings(&run), ["not-linearizable"]);
 }
 

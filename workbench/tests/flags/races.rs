@@ -108,7 +108,7 @@ fn a_race_and_its_scenario_have_the_same_journal_with_any_number_of_nodes() {
 
 #[test]
 fn a_key_that_a_restart_loses_is_a_violation_only_with_the_flag() {
-    let lost_key = "workload = 'lin-kv'\nnode-count = 1\nsteps = [
+    let lost_key = "workload = 'lin-kv'\nstrict = false\nnode-count = 1\nsteps = [
         { at = 0, node = 'n0', op = 'read', value = [0] }, { at = 0.1, node = 'n0', op = 'write', value = [0, 3] },
         { at = 0.2, node = 'n0', op = 'cas', value = [0, [3, 4]] }, { at = 0.3, node = 'n0', op = 'read', value = [0] },
         { at = 1, kill = 'n0' }, { at = 1, start = 'n0' }, { at = 2, node = 'n0', op = 'read', value = [0] }]";

@@ -58,8 +58,7 @@ fn a_run_executes_the_operations_of_its_plan() {
 
 #[test]
 fn a_correct_register_passes_even_if_no_cas_can_succeed() {
-    let flags =
-        "-w lin-kv --node-count 1 --concurrency 2 --time-limit 2 --rate 20 --read-fraction 0.9";
+    let flags = "-w lin-kv --node-count 1 --concurrency 2 --time-limit 2 --rate 20 --read-fraction 0.9 --must-serve none";
     let results = (1..=10).map(|seed| run::<KeysInMemory>(flags, seed).results);
     let unlucky = results.inspect(|results| assert_eq!(results.verdict, Verdict::Valid));
     let has_no_cas =
@@ -70,8 +69,7 @@ fn a_correct_register_passes_even_if_no_cas_can_succeed() {
 
 #[test]
 fn a_run_in_which_no_cas_can_succeed_also_passes_as_a_scenario() {
-    let flags =
-        "-w lin-kv --node-count 1 --concurrency 2 --time-limit 2 --rate 20 --read-fraction 0.9";
+    let flags = "-w lin-kv --node-count 1 --concurrency 2 --time-limit 2 --rate 20 --read-fraction 0.9 --strict=false";
     let options: Options = flags.parse().unwrap();
     let scenario = options.render_scenario(&options.whole_plan(1).unwrap(), 1);
     let results = run_scenario::<KeysInMemory>(&scenario).results;

@@ -51,7 +51,7 @@ fn five_seeds_of_every_workload_give_the_same_journal_history_and_results() {
     for workload in WORKLOADS.split(' ') {
         for (name, faults) in CONDITIONS {
             let flags = format!(
-                "-w {workload} --node-count 3 --concurrency 2n --rate 50 --time-limit 3 {faults}"
+                "-w {workload} --node-count 3 --concurrency 2n --rate 50 --time-limit 3 {faults} --strict=false"
             );
             let options: Options = flags.parse().unwrap();
             let run = |seed| judge_run(chance::nodes(options.workload, seed), &options, seed);

@@ -159,7 +159,7 @@ fn the_warning_about_shared_state_needs_a_value_from_another_node() {
              steps = [{{ at = 0, node = '{node}', op = 'broadcast' }}]"
         )
     };
-    let warning = "values reached other nodes";
+    let warning = "data reached other nodes";
     assert!(
         !run_scenario::<Server<AlwaysReturnsZero>>(&scenario("n0")).printed().contains(warning)
     );

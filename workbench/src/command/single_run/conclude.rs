@@ -61,6 +61,7 @@ pub fn conclude(
     Ok(render_summary(
         &run.info,
         results,
+        &run.history,
         &run.extra_rows(story),
         &explanation,
         store.shown(),

@@ -176,7 +176,9 @@ mod tests {
     /// What follows the challenge `met`, for a reader whose only stage is called `stage`.
     fn after(met: &str, stage: &str) -> Option<NextChallenge> {
         let folder = tempfile::tempdir().unwrap();
-        let manifest = format!("package.description = 'Your own stage'\npackage.metadata.stage.flags = '$({met})'");
+        let manifest = format!(
+            "package.description = 'Your own stage'\npackage.metadata.stage.flags = '$({met})'"
+        );
         for (parent, name, text) in [
             ("workbench", "challenges.mk", "a = -w echo\nb = -w echo --rate 9\nc = -w kafka\n"),
             ("book", "course.toml", "a = {}\nb = { continues = 'a' }\nc = {}\n"),

@@ -23,8 +23,8 @@ use super::race_flag::NamedRace;
 use super::{Drawing, Options};
 
 impl Options {
-    /// The options for one seed's run, with the random choices of `--draw` and `--faults` applied. A custom workload
-    /// also gets its default for `--must-serve`.
+    /// The options for one seed's run, with the random choices of `--draw` and `--faults` applied, and with the
+    /// default of `--must-serve`.
     pub fn for_seed(&self, seed: u64) -> Options {
         let mut drawn = faults::with_faults_of(self.clone(), seed);
 

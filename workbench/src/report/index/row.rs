@@ -132,14 +132,14 @@ fn sweep(store: &Store) -> Result<IndexRow, Unreadable> {
 /// The first seed whose run has the same verdict as the sweep. `None` if `runs.jsonl` has no such run.
 fn seed_to_show(store: &Store, info: &SweepInfo) -> Option<u64> {
     let numbers = &info.numbers;
-    let verdict = match (numbers.invalid, numbers.no_verdict, numbers.unknown) {
+    let verdict = match (numbers.invalid, numbers.no_verdict, numbers.failed()) {
         (1.., _, _) => Some(Verdict::Invalid),
         (_, 1.., _) => None,
         (_, _, 1..) => Some(Verdict::Unknown),
         _ => return Some(info.first_seed),
     };
     let mut outcomes = read_outcomes(store).ok()?.map_while(Result::ok);
-    Some(outcomes.find(|outcome| outcome.verdict == verdict)?.seed)
+    Some(outcomes.find(|outcome| outcome.verdict == verdict && outcome.counts_against())?.seed)
 }
 
 /// Lists the problems that the checks found in a run. Failed operations are normal under faults, so they are listed

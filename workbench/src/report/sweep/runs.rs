@@ -67,13 +67,13 @@ impl SweepRuns {
             millis(outcome.stable_max_millis),
         ];
         for (histogram, number) in self.histograms.iter_mut().zip(numbers) {
-            let numbers = match outcome.is_valid() {
-                true => &mut histogram.valid,
-                false => &mut histogram.failing,
+            let numbers = match outcome.counts_against() {
+                false => &mut histogram.valid,
+                true => &mut histogram.failing,
             };
             numbers.extend(number);
         }
-        if !outcome.is_valid() && self.failing.len() < MAX_LISTED {
+        if outcome.counts_against() && self.failing.len() < MAX_LISTED {
             self.failing.push(FailingRun::new(info, outcome));
         }
     }

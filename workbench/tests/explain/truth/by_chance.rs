@@ -1,7 +1,7 @@
 //! Checks the explanations for nodes with random bugs.
 
 use workbench::options::Options;
-use workbench::simulation::judge_run;
+use workbench::simulation::{JudgedRun, judge_run};
 use world::checker::Verdict;
 use world::workload::WorkloadKind::{
     self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister,
@@ -61,8 +61,10 @@ fn search(faults: [&str; 4], first: u64, count: u64, only: Option<&str>) -> (usi
             } else {
                 ""
             };
-            let flags =
-                format!("-w {} {flags} --time-limit 2 {network} {clients}", workload.name());
+            let flags = format!(
+                "-w {} {flags} --time-limit 2 --must-serve none {network} {clients}",
+                workload.name()
+            );
             let options: Options = flags.parse().unwrap();
             let Ok(run) = judge_run(chance::nodes(workload, seed), &options, seed) else {
                 continue;
@@ -88,6 +90,31 @@ fn explanations_of_random_bugs_are_true() {
     let (sentences, untrue) = search(NETWORKS, 1, 20, None);
     assert!(untrue.is_empty(), "{}", untrue.join("\n\n"));
     assert!(sentences > 1_000, "{sentences} sentences");
+}
+
+#[test]
+fn the_serving_probes_do_not_change_why_a_sum_or_a_value_is_wrong() {
+    for (workload, flags) in [(GCounter, "--rate 20"), (Broadcast, "--rate 10")] {
+        for seed in 1..=40 {
+            let network = NETWORKS[seed as usize % NETWORKS.len()];
+            let [without, with] = ["none", "cluster"].map(|who| {
+                let flags = format!(
+                    "-w {} --node-count 3 --time-limit 2 {flags} {network} --must-serve {who}",
+                    workload.name()
+                );
+                judge_run(chance::nodes(workload, seed), &flags.parse().unwrap(), seed).unwrap()
+            });
+            if without
+                .results
+                .deciding_finding()
+                .is_some_and(|found| ["wrong-sums", "lost"].contains(&found.0))
+            {
+                let why =
+                    |run: &JudgedRun| run.explanation().paragraphs(&run.info.partitions).next();
+                assert_eq!(why(&with), why(&without), "{} seed {seed}", workload.name());
+            }
+        }
+    }
 }
 
 #[test]

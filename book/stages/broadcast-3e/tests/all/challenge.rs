@@ -21,7 +21,7 @@ fn the_first_seeds_of_a_sweep_are_valid() {
 #[test]
 fn no_value_is_lost_with_partitions_loss_and_duplicates() {
     let stage = stage();
-    let flags = "-w broadcast --node-count 5 --time-limit 20 --rate 10 --strict --availability total --nemesis partition --loss 0.05 --duplicate 0.1";
+    let flags = "-w broadcast --node-count 5 --time-limit 20 --rate 10 --availability total --nemesis partition --loss 0.05 --duplicate 0.1";
     for seed in 0..20 {
         let run = stage.simulate::<Server>(flags, seed);
         assert_eq!(run.results.verdict, Verdict::Valid, "{run}");

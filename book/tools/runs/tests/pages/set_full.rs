@@ -83,6 +83,7 @@ fn judge(history: &History) -> SetFullResults {
         unexpected_replies: &Default::default(),
         availability: None,
         strict: false,
+        needs_evidence: false,
         targets: Targets::default(),
         options: &Default::default(),
     });

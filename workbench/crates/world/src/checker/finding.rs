@@ -12,6 +12,8 @@ impl Finding {
     pub const INCOMPLETE: Finding = Finding("incomplete");
     /// Reads that returned a duplicate, a value of the wrong type, or a value that no client sent.
     pub const ODD_READS: Finding = Finding("odd-reads");
+    /// Keys are not linearizable only because reads found no value after a write.
+    pub const MISSING_KEYS: Finding = Finding("missing-keys");
     /// Nodes logged conflicting claims: two different values for a key that must have only one value.
     pub const CONFLICTING_CLAIMS: Finding = Finding("conflicting-claims");
     /// The run exceeded a limit on its cost, such as `--max-msgs-per-op`.

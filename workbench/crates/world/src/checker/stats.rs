@@ -62,7 +62,7 @@ impl WorkloadCounts {
 /// Operations by outcome, in total and by name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StatsResults {
-    /// Invalid if some kind of operation must succeed at least once, but never did.
+    /// Invalid if some kind of operation must succeed at least once, but never did. Unknown if outages explain that.
     pub verdict: Verdict,
     /// The names of the operations that must succeed but never did.
     pub never_ok: Vec<&'static str>,
@@ -77,25 +77,6 @@ pub struct StatsResults {
 }
 
 impl StatsResults {
-    /// Sets `unreachable`. With `--excuse-outages`, an invalid verdict becomes unknown if outages explain it.
-    /// For example, no read succeeded, but every read was sent to a node that was down.
-    ///
-    /// `count` says how many operations of a kind are not probes.
-    pub(crate) fn with_unreachable(
-        mut self,
-        unreachable: Unreachable,
-        count: &dyn Fn(&str) -> usize,
-    ) -> StatsResults {
-        let had_no_chance = |f: &&str| unreachable.by_f.get(f) == Some(&count(f));
-        if unreachable.is_excused
-            && !self.never_ok.is_empty()
-            && self.never_ok.iter().all(had_no_chance)
-        {
-            self.verdict = Verdict::Unknown;
-        }
-        StatsResults { unreachable, ..self }
-    }
-
     /// The number of failures, excluding any that `--excuse-outages` tells the checks to ignore.
     pub fn unexcused_failures(&self) -> usize {
         let failures: usize = self.failures.values().map(|failures| failures.count).sum();

@@ -4,11 +4,13 @@
 //! request failed. It also holds it if the liveness check needs [`ServingRecord::requires_successes`].
 
 use std::borrow::Cow;
+use std::io::{self, BufRead, Seek, Take};
 
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
 use crate::record::history::History;
+use crate::record::journal::JournalLine;
 use crate::record::steady_state::Measurement;
 use crate::time::Time;
 
@@ -50,6 +52,9 @@ pub struct ServingRecord {
 pub struct ServingProbes {
     /// The index of the first probe in [`History::operations`].
     pub first: usize,
+    /// The ID of the first probe's message. Older runs didn't record it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_message: Option<u64>,
     /// The kinds of operation that didn't succeed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing: Vec<String>,
@@ -106,4 +111,26 @@ pub fn has_judged_probes(history: &History) -> bool {
 /// The history as it was before the probes. The workload's checker judges it first, so probes can't improve its verdict.
 pub fn without_probes(history: &History) -> Cow<'_, History> {
     first_probe(history).map_or(Cow::Borrowed(history), |first| Cow::Owned(history.before(first)))
+}
+
+/// The part of the journal that goes with [`without_probes`]. A probe's writes would confuse an explanation.
+pub fn journal_before_probes<J: BufRead + Seek>(
+    history: &History,
+    mut journal: J,
+) -> io::Result<Take<J>> {
+    let probes = ServingRecord::find(history).and_then(|(_, record)| record.probes);
+    let Some(first) = probes.and_then(|probes| probes.first_message) else {
+        return Ok(journal.take(u64::MAX));
+    };
+
+    let is_probe =
+        |line: &[u8]| serde_json::from_slice(line).is_ok_and(|line: JournalLine| line.id >= first);
+    let mut length = 0;
+    let mut line = vec![];
+    while journal.read_until(b'\n', &mut line)? > 0 && !is_probe(&line) {
+        length += line.len() as u64;
+        line.clear();
+    }
+    journal.rewind()?;
+    Ok(journal.take(length))
 }

@@ -133,6 +133,11 @@ pub trait Workload: Sync {
         BTreeSet::new()
     }
 
+    /// Whether a node has returned data that clients had sent only to other nodes.
+    fn has_spread(&self, _history: &History) -> bool {
+        false
+    }
+
     /// Whether a correct cluster may be unavailable at first, while it elects a leader.
     fn may_elect_leader(&self) -> bool {
         false

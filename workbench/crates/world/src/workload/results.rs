@@ -1,7 +1,6 @@
 //! Runs the workload's own check and the shared checks, and collects their results.
 
 use std::any::Any;
-use std::borrow::Cow;
 use std::fmt;
 use std::io::{self, BufRead, Seek};
 use std::ops::Deref;
@@ -11,6 +10,7 @@ use super::checks::answers::Answers;
 pub use super::checks::answers::MIN_OPERATIONS;
 use super::checks::disk_overhead::DiskOverhead;
 use super::checks::downtime::Downtime;
+use super::checks::invalid_lines::InvalidLines;
 use super::checks::liveness::Liveness;
 use super::checks::malformed_replies::MalformedReplies;
 use super::checks::overload::Overload;
@@ -37,7 +37,7 @@ use crate::record::hottest_key::HottestKey;
 use crate::record::invalid_output::InvalidOutput;
 use crate::record::journal::TrafficByKind;
 use crate::record::outages::outages;
-use crate::record::serving::{has_judged_probes, without_probes};
+use crate::record::serving::{has_judged_probes, journal_before_probes, without_probes};
 use crate::record::steady_state::Measurement;
 
 /// The record of a run, as input for the checks.
@@ -59,6 +59,9 @@ pub struct Input<'a> {
     pub availability: Option<Availability>,
     /// Whether the wrong replies that Maelstrom tolerates make the run invalid (`--strict`).
     pub strict: bool,
+    /// Whether the rest of `--strict` applies: a pass needs evidence that the guarantees hold. Unlike `strict`, this is
+    /// false in runs that were stored before that rule, so that they keep their verdicts.
+    pub needs_evidence: bool,
     /// The limits on the run's cost.
     pub targets: Targets,
     /// The workload-specific flags.
@@ -157,13 +160,13 @@ pub struct Results {
     pub availability: AvailabilityResults,
     /// The number of messages, in total and per operation.
     pub net: NetResults,
-    /// Malformed replies, the most frequent first. They don't affect the verdict.
+    /// Malformed replies, the most frequent first.
     pub exceptions: Vec<Exception>,
     /// What the workload's own check found.
     pub workload: SharedResults,
     /// The targets that were set, and what was measured.
     pub targets: Vec<Target>,
-    /// Lines of the nodes' stdout that are not valid messages. They don't affect the verdict.
+    /// Lines of the nodes' stdout that are not valid messages.
     pub invalid_output: InvalidOutput,
     /// Replies to clients that match no request. They don't affect the verdict.
     pub unexpected_replies: InvalidOutput,
@@ -171,15 +174,26 @@ pub struct Results {
     pub verdict: Verdict,
 }
 
+/// The kinds of run that must show different amounts of evidence.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RunKind {
+    Ordinary,
+    LivenessWithoutChurn,
+    /// A scenario may test as little as its author likes.
+    Scenario,
+}
+
 /// Runs every check on `input`.
 pub fn check(input: &Input) -> Results {
-    check_with(|workload, judged| workload.check(judged), input).requiring_evidence(input, false)
+    check_with(|workload, judged| workload.check(judged), input)
+        .requiring_evidence(input, RunKind::Ordinary)
 }
 
 /// Like [`check`], for a run with a liveness check but without churn. The verdict is unknown if the probes are the
 /// only evidence for some kind of operation, unless faults can explain that.
 pub fn check_without_churn(input: &Input) -> Results {
-    check_with(|workload, judged| workload.check(judged), input).requiring_evidence(input, true)
+    check_with(|workload, judged| workload.check(judged), input)
+        .requiring_evidence(input, RunKind::LivenessWithoutChurn)
 }
 
 /// Like [`check`], but for a scenario (a scripted run).
@@ -194,7 +208,7 @@ pub fn check_scenario(input: &Input) -> Results {
     }
     results.targets.retain(|target| target.measured.is_some());
     results.verdict = results.worst_verdict();
-    results.requiring_evidence(input, false)
+    results.requiring_evidence(input, RunKind::Scenario)
 }
 
 /// Lets `stats` and `availability` pass, if the operations that they object to could also fail on a correct server.
@@ -282,7 +296,17 @@ fn check_stats(input: &Input, unreachable: Unreachable, has_liveness_check: bool
     let stats = stats::check(input.history, |kind| {
         !has_liveness_check && input.workload().must_succeed(kind) && !excused.contains(&kind)
     });
-    stats.with_unreachable(unreachable, &|kind| count_completed(input.history, kind))
+
+    // Maelstrom has no outages. If they have kept a kind of operation from succeeding, the run says nothing about it.
+    let had_no_chance = |kind: &&str| {
+        let count = count_completed(input.history, kind);
+        let missed_its_node = unreachable.is_excused && unreachable.by_f.get(kind) == Some(&count);
+        let has_outages = input.needs_evidence && !outages(input.history).is_empty();
+        missed_its_node || has_outages && excuses::faults_explain(kind, input)
+    };
+    let is_unknown = !stats.never_ok.is_empty() && stats.never_ok.iter().all(had_no_chance);
+    let verdict = if is_unknown { Verdict::Unknown } else { stats.verdict };
+    StatsResults { verdict, unreachable, ..stats }
 }
 
 /// How many of the workload's operations of this `kind` have completed, with any outcome.
@@ -294,7 +318,7 @@ fn count_completed(history: &History, kind: &str) -> usize {
 
 impl Results {
     /// Adds the checks that would only distract from another failure. Most ask whether the run has shown anything.
-    fn requiring_evidence(mut self, input: &Input, is_liveness_without_churn: bool) -> Results {
+    fn requiring_evidence(mut self, input: &Input, kind: RunKind) -> Results {
         if self.verdict != Verdict::Invalid {
             self.add(Serving::check(input));
         }
@@ -308,12 +332,18 @@ impl Results {
         if self.verdict != Verdict::Invalid && input.strict {
             self.add(self.exceptions.first().cloned().map(MalformedReplies));
         }
+        if self.verdict != Verdict::Invalid && input.needs_evidence {
+            self.add(InvalidLines::check(input.invalid_output));
+        }
         if self.verdict == Verdict::Valid {
             self.add(Untested::check(input));
         }
-        self.add(Answers::check(input, self.verdict, is_liveness_without_churn));
+        self.add(Answers::check(input, self.verdict, kind == RunKind::LivenessWithoutChurn));
         if self.verdict == Verdict::Valid {
-            self.add(Untested::vacuous(input.history));
+            self.add(Untested::vacuous(
+                input.history,
+                input.needs_evidence && kind != RunKind::Scenario,
+            ));
         }
         self
     }
@@ -332,6 +362,13 @@ impl Results {
     pub fn has_few_operations(&self) -> bool {
         CombinedResults::find(&*self.workload)
             .is_some_and(|answers: &Answers| answers.has_few_operations)
+    }
+
+    /// Whether the verdict is unknown because the run's faults or requests happened to leave nothing to judge.
+    #[doc(hidden)]
+    pub fn had_nothing_to_judge(&self) -> bool {
+        let is_vacuous = self.workload.findings().contains(&Finding::VACUOUS);
+        self.verdict == Verdict::Unknown && (self.stats.verdict == Verdict::Unknown || is_vacuous)
     }
 
     fn add(&mut self, check: Option<impl Check>) {
@@ -353,12 +390,12 @@ impl Results {
         history: &History,
         mut journal: impl BufRead + Seek,
     ) -> io::Result<Explanation> {
-        let judged = if has_judged_probes(history) {
-            Cow::Borrowed(history)
+        let mut explanation = if has_judged_probes(history) {
+            self.workload.explain(nodes, history, &mut journal)?
         } else {
-            without_probes(history)
+            let mut before = journal_before_probes(history, &mut journal)?;
+            self.workload.explain(nodes, &without_probes(history), &mut before)?
         };
-        let mut explanation = self.workload.explain(nodes, &judged, &mut journal)?;
         explanation.outages = outages(history);
         mention_clocks(&mut explanation, history);
 

@@ -147,6 +147,7 @@ impl EventLoop<'_> {
         let group = if self.plan.must_serve == MustServe::EveryNode { 1 } else { members.len() };
         let mut probes = ServingProbes::default();
         probes.first = self.history.operations().len();
+        probes.first_message = Some(self.journal.traffic().all.sent);
         probes.are_judged = self.session.can_judge_probes();
         for nodes in members.chunks(group) {
             let first = self.history.operations().len();

@@ -31,7 +31,7 @@ fn flag_lines(flags: &[(String, String)]) -> String {
     let mut lines = String::new();
     for (name, value) in flags {
         // Leave JSON numbers unquoted, because they are valid TOML too. `007` is not a JSON number, so it gets quotes.
-        let is_bare = value == "true" || value.parse::<Number>().is_ok();
+        let is_bare = value.parse::<bool>().is_ok() || value.parse::<Number>().is_ok();
         let value = if is_bare { value.clone() } else { quoted(value) };
         lines += &format!("{name} = {value}\n");
     }

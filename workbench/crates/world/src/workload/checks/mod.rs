@@ -15,6 +15,7 @@ pub mod failures;
 mod faults;
 mod frequencies;
 mod hot_key;
+pub mod invalid_lines;
 mod late_replies;
 pub mod liveness;
 pub mod malformed_replies;

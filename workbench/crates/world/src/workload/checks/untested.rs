@@ -1,12 +1,14 @@
 //! Reports what a run has not tested. A check that had nothing to judge has not passed.
 //!
-//! If a flag asked for the check, the verdict is unknown. Otherwise the verdict stays Maelstrom's, with a warning.
+//! If a flag asked for the check, or the run is distorted, the verdict is unknown. A gap that leaves the rest of the
+//! evidence intact gets a warning.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::answers::MIN_SAMPLE;
 use super::downtime::Downtime;
 use super::excuses::excused_kinds;
+use super::run_workload::RunWorkload;
 use super::serving::{abandoned_nodes, plausibly_refused};
 use super::{Check, Priority};
 use crate::checker::unreachable::failed_operations;
@@ -43,13 +45,13 @@ impl Untested {
     }
 
     /// A *vacuous* pass: the checker of a custom workload says that it had nothing to judge.
-    pub fn vacuous(history: &History) -> Option<Untested> {
+    pub fn vacuous(history: &History, is_required: bool) -> Option<Untested> {
         let objection = history.judgement()?.objection.as_ref()?;
         if objection.kind != ObjectionKind::Untested {
             return None;
         }
         let what = escape_control(&objection.message).into_owned();
-        Some(Untested { finding: Finding::VACUOUS, what, is_required: false })
+        Some(Untested { finding: Finding::VACUOUS, what, is_required })
     }
 }
 
@@ -58,6 +60,7 @@ fn required_gap(input: &Input) -> Option<String> {
     let history = input.history;
     let is_final_state_required = input.workload().requires_final_reads(input);
     disks(history)
+        .or_else(|| side_channel(input).filter(|_| input.needs_evidence))
         .or_else(|| unasked_nodes(history))
         .or_else(|| refused_kinds(input))
         .or_else(|| Downtime::check(history)?.why_undecided())
@@ -67,9 +70,19 @@ fn required_gap(input: &Input) -> Option<String> {
 /// A gap that is only worth a warning.
 fn other_gap(input: &Input) -> Option<String> {
     final_state(input)
+        .or_else(|| side_channel(input))
         .or_else(|| unread_nodes(input))
         .or_else(|| recovery(input))
         .or_else(|| hot_key(input.history))
+}
+
+/// Nodes that share data without messages escape the network's latency, faults and counts.
+fn side_channel(input: &Input) -> Option<String> {
+    let RunWorkload::BuiltIn(workload) = input.workload() else { return None };
+    let is_silent = input.nodes.count() > 1 && input.traffic.servers.sent == 0;
+    (is_silent && workload.has_spread(input.history)).then(|| {
+        "the network, because data reached other nodes without any message. Don't share files, sockets or statics".into()
+    })
 }
 
 /// Empty disks prove nothing, because a real process may write its files where the workbench doesn't measure them.

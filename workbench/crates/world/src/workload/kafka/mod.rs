@@ -8,6 +8,7 @@ mod log_history;
 mod message;
 mod results;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use self::check::lag::PollLag;
@@ -18,6 +19,7 @@ pub(crate) use self::consumers::following_poll;
 pub use self::explain::excerpt::LogExcerpt;
 pub use self::explain::overwrite::Overwrite;
 pub use self::explain::{Answered, BrokenLog, LogAnswer};
+use self::log_history::{LogAction, LogHistory};
 pub use self::message::LogMessage;
 use super::checks::CombinedResults;
 use super::{Input, ReadOffsets, Session, SessionOptions, Workload, WorkloadResults};
@@ -25,7 +27,7 @@ use crate::checker::Verdict;
 use crate::edn::Edn;
 use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
-use crate::record::history::{Event, Value};
+use crate::record::history::{Event, History, Value};
 use crate::record::jepsen;
 
 /// Append-only logs, in which each poll continues where the client's last poll ended.
@@ -74,6 +76,23 @@ impl Workload for Kafka {
             ("stuck-consumer", "a stuck consumer"),
             ("never-sent", "never-sent messages"),
         ]
+    }
+
+    fn has_spread(&self, history: &History) -> bool {
+        let operations = LogHistory::read(history).operations;
+        let mut origins = BTreeMap::new();
+        for operation in &operations {
+            if let LogAction::Send { key, offset: Some(offset), .. } = operation.action {
+                origins.insert((key, offset), operation.node);
+            }
+        }
+        operations.iter().any(|poll| {
+            let is_foreign =
+                |key, offset| origins.get(&(key, offset)).is_some_and(|node| *node != poll.node);
+            poll.polled()
+                .iter()
+                .any(|(key, entries)| entries.iter().any(|(offset, _)| is_foreign(*key, *offset)))
+        })
     }
 
     fn session(&self, options: &SessionOptions) -> Box<dyn Session> {

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use self::check::key_history::by_key;
+use self::check::key_history::{KeyAction, KeyOperation};
 pub use self::check::{KeyResults, LinKvResults, check};
 use self::check::{check_keys, errors};
 use self::client::KeySession;
@@ -91,6 +92,18 @@ impl Workload for LinKvWorkload {
         true
     }
 
+    fn has_spread(&self, history: &History) -> bool {
+        by_key(history).values().any(|operations| {
+            let is_foreign = |read: &KeyOperation| {
+                let KeyAction::Read(Some(value)) = &read.action else { return false };
+                let mut writes =
+                    operations.iter().filter(|write| write.action.writes() == Some(value));
+                writes.all(|write| write.node != read.node)
+            };
+            operations.iter().any(is_foreign)
+        })
+    }
+
     fn session(&self, options: &SessionOptions) -> Box<dyn Session> {
         Box::new(key_session(options))
     }
@@ -99,6 +112,10 @@ impl Workload for LinKvWorkload {
         let keys = by_key(input.history);
         let longest = keys.values().map(Vec::len).max().unwrap_or(0);
         let max_steps = input.options.max_search_steps.unwrap_or(default_step_limit(longest));
-        false_errors::add(check_keys(&keys, max_steps), &keys, input)
+        let mut results = check_keys(&keys, max_steps);
+        if input.needs_evidence {
+            results.find_missing_keys(&keys);
+        }
+        false_errors::add(results, &keys, input)
     }
 }

@@ -27,7 +27,8 @@ impl WorkloadResults for LinKvResults {
         let findings = [(Verdict::Invalid, "not-linearizable"), (Verdict::Unknown, "undecided")];
         let found =
             findings.into_iter().filter(|(verdict, _)| !self.keys_that_are(*verdict).is_empty());
-        found.map(|(_, name)| Finding(name)).collect()
+        let missing_keys = self.has_only_missing_keys.then_some(Finding::MISSING_KEYS);
+        found.map(|(_, name)| Finding(name)).chain(missing_keys).collect()
     }
 
     fn to_edn(&self) -> Edn {

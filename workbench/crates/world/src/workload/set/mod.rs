@@ -20,7 +20,7 @@ pub use self::explain::{MissingOn, MissingValue, NodeAt, Proof};
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
 use crate::checker::Verdict;
 use crate::json::value::JsonValue;
-use crate::record::history::Value;
+use crate::record::history::{History, Value};
 use crate::record::value_set::ValueSet;
 
 impl Workload for ValuesWorkload {
@@ -47,6 +47,17 @@ impl Workload for ValuesWorkload {
             }
             _ => JsonValue::read(value).ok().map(Value::from),
         }
+    }
+
+    fn has_spread(&self, history: &History) -> bool {
+        let adds = history.pairs().filter(|(_, invocation, _)| invocation.f == self.values.f);
+        let origins: Vec<usize> = adds.map(|(operation, ..)| operation.node).collect();
+        history.pairs().any(|(read, _, completion)| {
+            let Some(Value::Set(values)) = completion.map(|event| &event.value) else {
+                return false;
+            };
+            values.issued().ones().any(|value| origins.get(value) != Some(&read.node))
+        })
     }
 
     fn session(&self, _options: &SessionOptions) -> Box<dyn Session> {

@@ -1,16 +1,16 @@
 //! Judges the transactions of a history that another tool has recorded.
 //!
-//! A run's verdict must equal Maelstrom's, so the checker passes some runs that it knows to be wrong. Here, every
-//! violation counts, and a check that had nothing to judge or didn't finish gives no verdict.
+//! Every violation counts, and a check that had nothing to judge or didn't finish gives no verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::check::durability::vanished_writes;
 use super::check::evidence::Evidence;
-use super::check::schedule::{Isolation, NoSchedule};
-use super::check::strict::{StrictAnalysis, Violations};
+use super::check::schedule::Isolation;
+use super::check::strict::{OrderDecision, StrictAnalysis, Violations};
 use super::check::transaction::StepId;
 use super::explain::describe::{Explainer, MAX_TRANSACTIONS};
+use super::explain::unexplained::UnexplainedReads;
 use super::model::Model::{self, *};
 use super::objects::Objects;
 use crate::checker::Verdict::{Invalid, Unknown, Valid};
@@ -102,45 +102,38 @@ impl ImportedCheck<'_> {
         }
     }
 
-    /// Finding no anomaly doesn't prove a model, because the reads show only part of the order of writes.
     fn with_ordered_writes(&self) -> Conclusion {
         let StrictAnalysis { analysis, model, .. } = &self.strict;
         let name = model.name();
-        let inferred = self.strict.inferred();
-        if !inferred.is_empty() {
-            let remark = format!(
-                "The order of the writes was inferred from the order of transactions that {name} requires"
-            );
-            return self.invalid(&inferred, Some(remark));
-        }
-        let isolation = if StrongSnapshotIsolation.implies(*model) {
-            Isolation::Snapshot
-        } else {
-            Isolation::Serial
-        };
-        // Repeatable read differs from serializability only in predicate reads, which a history doesn't have.
-        let needs_schedule = model.implies(SnapshotIsolation) || *model == RepeatableRead;
         let max_steps = self.effort.step_limit(analysis.transactions.all.len());
-        match self.strict.schedule(isolation, max_steps) {
-            Ok(()) if isolation == Isolation::Serial => self.valid("A serial order explains"),
-            Ok(()) => self.valid("An order of snapshots and commits explains"),
-            Err(NoSchedule::GivenUp) => no_verdict(&format!(
+        match self.strict.order_writes(max_steps) {
+            OrderDecision::Satisfied(Isolation::Serial) => self.valid("A serial order explains"),
+            OrderDecision::Satisfied(Isolation::Snapshot) => {
+                self.valid("An order of snapshots and commits explains")
+            }
+            OrderDecision::Inferred(violations) => {
+                let remark = format!(
+                    "The order of the writes was inferred from the order of transactions that {name} requires"
+                );
+                self.invalid(&violations, Some(remark))
+            }
+            OrderDecision::GivenUp => no_verdict(&format!(
                 "no violation of {name} was found, but the search for an order of the writes stopped after {}: raise \
                  --max-search-steps",
                 counted(max_steps, "step")
             )),
-            Err(_) if !needs_schedule => no_verdict(&format!(
+            OrderDecision::Unchecked => no_verdict(&format!(
                 "no violation of {name} was found, but it needs a check that is missing: {}",
                 model.blind_spot().unwrap_or("the order of writes")
             )),
-            Err(NoSchedule::Cyclic(pairs)) => {
+            OrderDecision::Assumed(violations) => {
                 let remark = format!(
                     "The explanation assumes a likely order of the writes, but every other order violates {name} too. \
                      The search stops at the first violation"
                 );
-                self.invalid(&self.strict.assuming(&pairs), Some(remark))
+                self.invalid(&violations, Some(remark))
             }
-            Err(NoSchedule::Unexplained(reader)) => self.unexplained(reader),
+            OrderDecision::Unexplained(reader) => self.unexplained(reader),
         }
     }
 
@@ -238,20 +231,8 @@ impl ImportedCheck<'_> {
         }
     }
 
-    /// Shows a transaction whose reads no order explains, with the writers that could have caused that.
     fn unexplained(&self, reader: usize) -> Conclusion {
-        let transactions = &self.strict.analysis.transactions;
-        let shown =
-            transactions.all[reader].steps().iter().filter_map(|step| step.shown()).flatten();
-        let mut writers: BTreeSet<usize> = BTreeSet::new();
-        writers.extend(shown.filter_map(|value| transactions.known.values[*value].writer));
-        writers.remove(&reader);
-        let explainer = self.explainer();
-        let heading = "No order of whole transactions produces what T1 read".to_owned();
-        let mut paragraph = Paragraph::new(heading, explainer.transaction(reader, 1).asked);
-        for (index, number) in [reader].into_iter().chain(writers).zip(1..) {
-            paragraph.line(explainer.transaction(index, number).in_words());
-        }
+        let paragraph = UnexplainedReads::new(reader, &self.explainer()).in_words(&[]);
         let sentence = format!(
             "Not {}: no order of the transactions explains their reads",
             self.strict.model.name()

@@ -6,12 +6,14 @@ mod explain;
 mod imported;
 mod model;
 mod objects;
+mod proof;
 mod results;
 #[cfg(test)]
 mod tests;
 
 use std::sync::Arc;
 
+use self::check::transaction::Transactions;
 use self::client::TransactionSession;
 pub use self::imported::check_imported;
 pub use self::model::Model;
@@ -20,7 +22,7 @@ use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
 use crate::edn::Edn;
 use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
-use crate::record::history::Event;
+use crate::record::history::{Event, History};
 use crate::record::jepsen;
 
 /// Transactions on registers or on lists.
@@ -50,6 +52,7 @@ impl Workload for Transactional {
             "max-txn-length",
             "min-txn-length",
             "consistency-models",
+            "max-search-steps",
             "max-staleness",
             "final-reads",
         ]
@@ -71,15 +74,25 @@ impl Workload for Transactional {
         true
     }
 
+    fn has_spread(&self, history: &History) -> bool {
+        let transactions = Transactions::of(history, self.objects == Objects::Lists);
+        transactions.reads().any(|(read, _, values)| {
+            let reader = transactions.all[read.transaction].node;
+            let mut writers =
+                values.iter().filter_map(|value| transactions.known.values[*value].writer);
+            writers.any(|writer| transactions.all[writer].node != reader)
+        })
+    }
+
     fn session(&self, options: &SessionOptions) -> Box<dyn Session> {
         Box::new(TransactionSession::new(self.objects, options))
     }
 
     fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
-        Arc::new(check::check(self.objects, input, false))
+        proof::add(check::check(self.objects, input, false), input)
     }
 
     fn check_scenario(&self, input: &Input) -> Arc<dyn WorkloadResults> {
-        Arc::new(check::check(self.objects, input, true))
+        proof::add(check::check(self.objects, input, true), input)
     }
 }

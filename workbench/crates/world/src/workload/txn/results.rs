@@ -103,30 +103,42 @@ impl TransactionResults {
         [by_models, by_flags].map(|group| self.count(group.into_iter()))
     }
 
+    /// Whether the absence of anomalies falls short of proving `model`.
+    pub(super) fn leaves_open(&self, model: Model) -> bool {
+        if !model.implies(Model::Serializable) {
+            return self.gap(model).is_some();
+        }
+        // Lists show the order of writes, so they don't depend on a search that may give up.
+        match self.objects {
+            Objects::Lists => self.levels().is_unexplained(model),
+            Objects::Registers => !self.levels().satisfies(model),
+        }
+    }
+
     /// Describes the parts of the required models that the checker could not verify, if any.
     fn unchecked(&self) -> Option<String> {
-        let gap = |model: &Model| {
-            if model.is_unchecked() {
-                return Some(format!("{} is not checked at all for transactions", model.name()));
-            }
-            // To fully check a model stronger than cursor stability, we need the order of all writes. Registers reveal
-            // only part of that order. Serializable models are an exception: we can search for a serial order instead.
-            let needs_write_order = self.objects == Objects::Registers
-                && model.implies(Model::CursorStability)
-                && *model != Model::CursorStability
-                && !model.implies(Model::Serializable);
-            let gap = match model.blind_spot() {
-                Some(blind_spot) => format!("{blind_spot} is not checked"),
-                None if needs_write_order => {
-                    "registers show only part of the order of writes".into()
-                }
-                None => return None,
-            };
-            (!self.levels().satisfies(*model)).then_some(gap)
-        };
-        let mut gaps: Vec<String> = self.models.iter().filter_map(gap).collect();
+        let mut gaps: Vec<String> =
+            self.models.iter().filter_map(|model| self.gap(*model)).collect();
         gaps.dedup();
         (!gaps.is_empty()).then(|| joined(gaps.iter(), "and"))
+    }
+
+    fn gap(&self, model: Model) -> Option<String> {
+        if model.is_unchecked() {
+            return Some(format!("{} is not checked at all for transactions", model.name()));
+        }
+        // To fully check a model stronger than cursor stability, we need the order of all writes. Registers reveal
+        // only part of that order. Serializable models are an exception: we can search for a serial order instead.
+        let needs_write_order = self.objects == Objects::Registers
+            && model.implies(Model::CursorStability)
+            && model != Model::CursorStability
+            && !model.implies(Model::Serializable);
+        let gap = match model.blind_spot() {
+            Some(blind_spot) => format!("{blind_spot} is not checked"),
+            None if needs_write_order => "registers show only part of the order of writes".into(),
+            None => return None,
+        };
+        (!self.levels().satisfies(model)).then_some(gap)
     }
 
     fn levels(&self) -> &Levels {
@@ -135,6 +147,11 @@ impl TransactionResults {
 
     /// The summary text for a run in which no forbidden anomaly was found.
     fn kept(&self) -> String {
+        match self.is_proven {
+            Some(true) => return "no anomalies found".into(),
+            Some(false) => return "no anomaly that Maelstrom would find".into(),
+            None => {}
+        }
         if self.models.iter().any(|model| self.levels().is_unexplained(*model)) {
             return "no order of the transactions explains what they read, which Maelstrom does not detect".into();
         }
@@ -240,7 +257,7 @@ impl WorkloadResults for TransactionResults {
         if self.models.iter().any(is_unexplained) {
             return format!("{transactions}. Maelstrom passes them, though they are not {models}");
         }
-        match self.unchecked() {
+        match self.unchecked().filter(|_| self.is_proven.is_none()) {
             Some(gap) => format!("{transactions}. Maelstrom passes them, but {gap}"),
             None => format!("{transactions}, and no violation of {models} found"),
         }

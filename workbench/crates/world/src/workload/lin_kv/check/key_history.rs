@@ -9,7 +9,7 @@ use crate::json::value::JsonValue;
 use crate::record::history::{Event, History, Kind};
 
 /// An operation on a key.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct KeyOperation<'a> {
     /// The index of the node that received the request.
     pub node: usize,

@@ -17,9 +17,9 @@
 //! history by key (`key_history`), and searches for a valid order of each key's operations (`search`).
 //!
 //! A failed operation (`fail`) never took effect. A write or compare-and-set with an unknown outcome (`info`) may take
-//! effect at any time after its invocation, or never. By default, a read that returned null is always legal, as in
-//! Knossos (Jepsen's linearizability checker). With `--no-cas` or `--consensus`, a read that returned null or
-//! `key-does-not-exist` is legal only before the key's first write.
+//! effect at any time after its invocation, or never. A read that returned null or `key-does-not-exist` is legal only
+//! before the key's first write. With `--strict=false`, it is always legal, as in Knossos (Jepsen's linearizability
+//! checker), unless the run has `--no-cas` or `--consensus`.
 //!
 //! The problem is NP-complete in general, so a key's verdict is unknown if its search exceeds `--max-search-steps`.
 //!
@@ -34,6 +34,7 @@ pub mod search;
 
 use std::collections::BTreeMap;
 
+use self::key_history::KeyAction;
 use self::key_history::{KeyHistories, KeyOperation, by_key};
 use self::search::{NumberedKey, SearchOutcome};
 use crate::checker::Verdict;
@@ -48,6 +49,8 @@ pub struct LinKvResults {
     pub keys: BTreeMap<i64, KeyResults>,
     /// The step limit for each key's search.
     pub max_steps: u64,
+    /// Whether every violation depends on a read that found no value, which Maelstrom ignores.
+    pub has_only_missing_keys: bool,
 }
 
 /// Whether one key is linearizable.
@@ -68,7 +71,22 @@ pub fn check(history: &History, max_steps: u64) -> LinKvResults {
 
 pub(super) fn check_keys(keys: &KeyHistories, max_steps: u64) -> LinKvResults {
     let keys = keys.iter().map(|(key, operations)| (*key, judge(operations, max_steps)));
-    LinKvResults { keys: keys.collect_compact(), max_steps }
+    LinKvResults { keys: keys.collect_compact(), max_steps, has_only_missing_keys: false }
+}
+
+impl LinKvResults {
+    /// Sets `has_only_missing_keys`, by checking the invalid keys again without the reads that found no value.
+    pub(super) fn find_missing_keys(&mut self, keys: &KeyHistories) {
+        let is_otherwise_valid = |(key, _): (&i64, _)| {
+            let mut others = keys[key].clone();
+            others.retain(|operation| operation.action != KeyAction::ReadNothing);
+            others.len() < keys[key].len()
+                && judge(&others, self.max_steps).verdict == Verdict::Valid
+        };
+        let mut invalid =
+            self.keys.iter().filter(|(_, key)| key.verdict == Verdict::Invalid).peekable();
+        self.has_only_missing_keys = invalid.peek().is_some() && invalid.all(is_otherwise_valid);
+    }
 }
 
 fn judge(operations: &[KeyOperation], max_steps: u64) -> KeyResults {

@@ -14,7 +14,7 @@
 //! This cycle is write skew (`G2-item`), which serializability forbids and snapshot isolation allows. Other anomalies
 //! need no cycle, such as reading an aborted write (`G1a`) or an intermediate write (`G1b`). The `judgement` module
 //! declares the history invalid if it has an anomaly that `--consistency-models` forbids. A history can violate a model
-//! even if no anomaly is found, because the order of versions is only partly known.
+//! even if no anomaly is found, because the order of versions is only partly known. `strict` decides such a history.
 //!
 //! Two further checks go beyond Maelstrom, and affect the verdict only if flags ask for them. `replication` checks that
 //! replies match requests (`--strict`) and that nodes return each other's writes (`--max-staleness`). `final_state`
@@ -80,6 +80,8 @@ pub struct TransactionResults {
     pub judgement: ModelJudgement,
     /// The strongest models that the history satisfies, computed on first use.
     pub levels: OnceLock<Levels>,
+    /// Whether the models hold, if `proof` has decided that.
+    pub is_proven: Option<bool>,
     /// A description of the final reads, if there were any.
     pub final_reads: Option<String>,
     /// The staleness of the worst stale read. A read is stale if it returns null for a key that was already written.
@@ -130,6 +132,7 @@ pub fn check(objects: Objects, input: &Input, is_scenario: bool) -> TransactionR
         analysis,
         judgement,
         levels: OnceLock::new(),
+        is_proven: None,
         final_reads,
         staleness,
         never_shown,

@@ -1,4 +1,4 @@
-//! The analysis for imported histories, whose verdict doesn't have to match Maelstrom's.
+//! The analysis that goes beyond Maelstrom's: it proves that a history satisfies a model, or that it doesn't.
 
 use std::collections::BTreeMap;
 
@@ -19,11 +19,26 @@ use crate::workload::txn::objects::Objects;
 pub type Violations = BTreeMap<Anomaly, Vec<Evidence>>;
 
 /// The analysis of a history for one model, including the anomalies that Maelstrom would miss.
+#[derive(Debug)]
 pub struct StrictAnalysis {
     pub analysis: Analysis,
     pub objects: Objects,
     pub model: Model,
     versions: Vec<Version>,
+}
+
+/// Whether some order of the writes satisfies the model.
+pub enum OrderDecision {
+    Satisfied(Isolation),
+    /// The order that real time or process order forces on the writes has these violations.
+    Inferred(Violations),
+    /// Every order has a violation. These are the violations of a likely order.
+    Assumed(Violations),
+    /// No order explains the reads of the transaction with this index.
+    Unexplained(usize),
+    GivenUp,
+    /// The model needs a check that is missing.
+    Unchecked,
 }
 
 impl StrictAnalysis {
@@ -59,9 +74,31 @@ impl StrictAnalysis {
         self.forbidden(self.analysis.anomalies.clone())
     }
 
+    /// Finding no anomaly doesn't prove a model, because the reads show only part of the order of writes. This searches
+    /// for the rest of that order.
+    pub fn order_writes(&self, max_steps: u64) -> OrderDecision {
+        let inferred = self.inferred();
+        if !inferred.is_empty() {
+            return OrderDecision::Inferred(inferred);
+        }
+
+        let has_snapshots = Model::StrongSnapshotIsolation.implies(self.model);
+        let isolation = if has_snapshots { Isolation::Snapshot } else { Isolation::Serial };
+        // Repeatable read differs from serializability only in predicate reads, which a history doesn't have.
+        let needs_schedule =
+            self.model.implies(Model::SnapshotIsolation) || self.model == Model::RepeatableRead;
+        match self.schedule(isolation, max_steps) {
+            Ok(()) => OrderDecision::Satisfied(isolation),
+            Err(NoSchedule::GivenUp) => OrderDecision::GivenUp,
+            Err(_) if !needs_schedule => OrderDecision::Unchecked,
+            Err(NoSchedule::Cyclic(pairs)) => OrderDecision::Assumed(self.assuming(&pairs)),
+            Err(NoSchedule::Unexplained(reader)) => OrderDecision::Unexplained(reader),
+        }
+    }
+
     /// The violations that appear once real time or process order has ordered the writes. That order follows only from
     /// models that also order a read before later writes.
-    pub fn inferred(&self) -> Violations {
+    fn inferred(&self) -> Violations {
         let applies =
             self.objects == Objects::Registers && self.model.implies(Model::SnapshotIsolation);
         let Some(order) = order(&[self.model]).filter(|_| applies) else {
@@ -73,7 +110,7 @@ impl StrictAnalysis {
     }
 
     /// The violations that appear if each of the `pairs` was written in its given order.
-    pub fn assuming(&self, pairs: &[WritePair]) -> Violations {
+    fn assuming(&self, pairs: &[WritePair]) -> Violations {
         let mut versions = self.versions.clone();
         for &[earlier, later] in pairs {
             versions[earlier].overwriters.extend(&self.versions[later].writers);
@@ -83,7 +120,7 @@ impl StrictAnalysis {
     }
 
     /// Searches for a schedule that explains every read.
-    pub fn schedule(&self, isolation: Isolation, max_steps: u64) -> Result<(), NoSchedule> {
+    fn schedule(&self, isolation: Isolation, max_steps: u64) -> Result<(), NoSchedule> {
         let required = order(&[self.model]);
         let find = |order, writers, max_steps| {
             schedule::find(

@@ -5,6 +5,7 @@ pub(super) mod describe;
 pub(super) mod dropped_write;
 mod lost_write;
 mod names;
+pub(super) mod unexplained;
 
 use std::collections::BTreeSet;
 

@@ -1,0 +1,148 @@
+//! With `--strict`, a run passes only if it satisfies its models. Maelstrom is content if it finds no anomaly.
+//!
+//! The two differ mostly for registers, whose reads show only part of the order of writes. Here, Maelstrom doesn't know
+//! that 2 has overwritten 1, although strict serializability requires that:
+//!
+//! ```text
+//! |-write x = 1-|  |-write x = 2-|  |-read x: 1-|
+//! ```
+
+use std::collections::BTreeSet;
+use std::io::{self, BufRead};
+use std::sync::Arc;
+
+use super::check::TransactionResults;
+use super::check::strict::{OrderDecision, StrictAnalysis, Violations};
+use super::explain::describe::{Explainer, MAX_TRANSACTIONS};
+use super::explain::unexplained::UnexplainedReads;
+use super::model::Model;
+use crate::checker::linearizability::default_step_limit;
+use crate::checker::{Finding, Verdict};
+use crate::names::NodeNames;
+use crate::record::history::History;
+use crate::workload::checks::{Check, CombinedResults, Priority};
+use crate::workload::imported::Notation;
+use crate::workload::{Explanation, Input, WorkloadResults};
+
+/// Decides the models that `results` leave open, and adds the first one that isn't satisfied.
+pub(super) fn add(mut results: TransactionResults, input: &Input) -> Arc<dyn WorkloadResults> {
+    if !input.needs_evidence || results.verdict() != Verdict::Valid {
+        return Arc::new(results);
+    }
+    let mut open = results.models.iter().filter(|model| results.leaves_open(**model));
+    let unproven = open.find_map(|model| Unproven::check(*model, &results, input));
+    results.is_proven = Some(unproven.is_none());
+    CombinedResults::add(Arc::new(results), unproven)
+}
+
+/// A model that the history violates, or that can't be verified.
+#[derive(Debug)]
+struct Unproven {
+    strict: StrictAnalysis,
+    obstacle: Obstacle,
+}
+
+#[derive(Debug)]
+enum Obstacle {
+    Violations(Violations),
+    /// No order explains the reads of the transaction with this index.
+    Unexplained(usize),
+    /// The model can't be verified, for this reason.
+    Unverified(String),
+}
+
+impl Unproven {
+    fn check(model: Model, results: &TransactionResults, input: &Input) -> Option<Unproven> {
+        let strict = StrictAnalysis::new(input.history, results.objects, model);
+        let observed = strict.observed();
+        let count = strict.analysis.transactions.all.len();
+        let max_steps = input.options.max_search_steps.unwrap_or(default_step_limit(count));
+        let obstacle = if !observed.is_empty() {
+            Obstacle::Violations(observed)
+        } else if model.is_unchecked() {
+            Obstacle::Unverified(
+                "it isn't a model for transactions. Choose one such as strict-serializable".into(),
+            )
+        } else {
+            match strict.order_writes(max_steps) {
+                OrderDecision::Satisfied(_) => return None,
+                OrderDecision::Inferred(violations) | OrderDecision::Assumed(violations) => {
+                    Obstacle::Violations(violations)
+                }
+                OrderDecision::Unexplained(reader) => Obstacle::Unexplained(reader),
+                OrderDecision::GivenUp => Obstacle::Unverified(
+                    "the search for an order of the writes gave up: raise --max-search-steps"
+                        .into(),
+                ),
+                OrderDecision::Unchecked => {
+                    let gap = model.blind_spot().unwrap_or("the order of writes");
+                    Obstacle::Unverified(format!("the workbench can't check {gap}"))
+                }
+            }
+        };
+        Some(Unproven { strict, obstacle })
+    }
+}
+
+impl Check for Unproven {
+    fn priority(&self) -> Priority {
+        match self.obstacle {
+            Obstacle::Violations(_) | Obstacle::Unexplained(_) => Priority::AfterSafety,
+            Obstacle::Unverified(_) => Priority::Undecided,
+        }
+    }
+
+    fn problem(&self) -> Option<(Finding, String)> {
+        let finding = match self.obstacle {
+            Obstacle::Violations(_) | Obstacle::Unexplained(_) => Finding("unexplained-reads"),
+            Obstacle::Unverified(_) => Finding::UNTESTED,
+        };
+        let (label, words) = self.row();
+        Some((finding, format!("{label}: {words}")))
+    }
+
+    fn row(&self) -> (&'static str, String) {
+        let model = self.strict.model.name();
+        match &self.obstacle {
+            Obstacle::Unverified(why) => ("Not tested", format!("{model}, because {why}")),
+            _ => (
+                "Violation",
+                format!("no order that {model} allows explains what the transactions read"),
+            ),
+        }
+    }
+
+    fn explain(
+        &self,
+        nodes: &NodeNames,
+        history: &History,
+        _: &mut dyn BufRead,
+    ) -> io::Result<Explanation> {
+        let StrictAnalysis { analysis, objects, model, .. } = &self.strict;
+        let mut explainer = Explainer {
+            nodes,
+            history,
+            notation: &Notation::default(),
+            transactions: &analysis.transactions,
+            objects: *objects,
+            models: &[*model],
+            max_transactions: MAX_TRANSACTIONS,
+            decisive: BTreeSet::new(),
+        };
+        Ok(match &self.obstacle {
+            Obstacle::Violations(violations) => {
+                let mut cases = violations
+                    .iter()
+                    .flat_map(|(anomaly, cases)| cases.iter().map(|case| (*anomaly, case)));
+                Explanation::new(
+                    cases.find_map(|(anomaly, case)| explainer.describe(anomaly, case)),
+                    [],
+                )
+            }
+            Obstacle::Unexplained(reader) => {
+                Explanation::new([UnexplainedReads::new(*reader, &explainer)], [])
+            }
+            Obstacle::Unverified(_) => Explanation::default(),
+        })
+    }
+}
