@@ -294,8 +294,8 @@ impl Processes {
         }
     }
 
-    /// The longest time that any thread has waited for a CPU since the last call. This covers the calling thread, and
-    /// the threads of each node for which `should_run` returns true.
+    /// The longest time that any thread has waited for a CPU or a disk since the last call. This covers the calling
+    /// thread, and the threads of each node for which `should_run` returns true.
     pub(crate) fn starved(&mut self, should_run: impl Fn(usize) -> bool) -> Duration {
         let nodes = self.nodes.iter_mut().map(|node| node.starvation.of_process(node.group));
         let running = nodes.enumerate().filter_map(|(node, time)| should_run(node).then_some(time));

@@ -6,7 +6,7 @@ use std::path::Path;
 /// The fields of `stat` that the workbench uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Stat {
-    /// `R`: running or waiting for a processor. `S`: asleep. `T`: stopped. `Z`: exited.
+    /// `R`: running or waiting for a processor. `S`: asleep. `D`: waiting for a disk. `T`: stopped. `Z`: exited.
     pub state: char,
     /// The ID of the process group.
     pub group: i32,

@@ -1,5 +1,5 @@
-//! Measures CPU starvation: how long threads were stopped or waiting for a processor. The same
-//! samples also give the threads' CPU time and memory use.
+//! Measures starvation: how long threads were stopped, or waiting for a processor or a disk. The
+//! same samples also give the threads' CPU time and memory use.
 //!
 //! This needs Linux's `/proc`. On other systems, the result is always zero.
 
@@ -78,8 +78,20 @@ impl StarvationMeter {
             .iter()
             .map(|(folder, &sample)| (sample, previous.get(folder).copied().unwrap_or_default()));
         self.ran = pairs.clone().map(|(now, before)| now.ran.saturating_sub(before.ran)).sum();
+        if waits_for_disk(previous.values(), self.threads.values()) {
+            return Duration::MAX;
+        }
         pairs.map(|(now, before)| now.starved_since(before)).max().unwrap_or_default()
     }
+}
+
+/// Whether two consecutive samples have each found a thread in state `D`. Linux keeps no total of such waits, and one
+/// sample may just have met a quick `fsync`. A runtime may use another thread for each write.
+fn waits_for_disk<'a>(
+    mut before: impl Iterator<Item = &'a Sample>,
+    mut now: impl Iterator<Item = &'a Sample>,
+) -> bool {
+    before.any(|sample| sample.state == 'D') && now.any(|sample| sample.state == 'D')
 }
 
 impl Sample {
@@ -122,5 +134,18 @@ mod tests {
         assert_eq!(sample('S', 11, 20).starved_since(before), Duration::ZERO);
         assert_eq!(sample('R', 510, 20).starved_since(before), Duration::ZERO);
         assert_eq!(before.starved_since(sample('S', 10, 20)), Duration::ZERO, "just woken");
+    }
+
+    #[test]
+    fn a_lasting_wait_for_a_disk_is_starvation_but_a_single_one_is_not() {
+        let thread = tempfile::tempdir().unwrap();
+        fs::write(thread.path().join("schedstat"), "10 20 1").unwrap();
+        let mut meter = StarvationMeter::default();
+        let starved = ['S', 'D', 'S', 'D', 'D', 'S'].map(|state| {
+            let stat = format!("7 (node) {state} 1 5 5 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 99 0");
+            fs::write(thread.path().join("stat"), stat).unwrap();
+            meter.of_threads(vec![thread.path().into()]) == Duration::MAX
+        });
+        assert_eq!(starved, [false, false, false, false, true, false]);
     }
 }
