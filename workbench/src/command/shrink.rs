@@ -120,10 +120,10 @@ fn first_failing(
             Next::NotYet => {}
             Next::End => return Err(nothing_fails(undecided)),
         }
-        if let Some((outcome, run)) = sweep.kept_failure.take()
-            && run.failure().is_some()
-            && !has_only_too_few_successes(&run)
-        {
+        let Some((outcome, run)) = sweep.kept_failure.take() else { continue };
+        if run.is_unconfirmed {
+            status.suspend(|| print_stderr(&outcome.headline()));
+        } else if run.failure().is_some() && !has_only_too_few_successes(&run) {
             status.suspend(|| print_stderr(&outcome.headline()));
             return Ok(run);
         }

@@ -12,7 +12,7 @@ use world::workload::WorkloadKind;
 use super::panics::FatalException;
 use super::seed_outcome::{
     CLOSED_CLIENT, DIRECTED_RACE, FEW_OPERATIONS, OVERLOAD, PANICS, SERDE_ERRORS, SeedOutcome,
-    UNMEASURED_KEY_SHARE, UNREADABLE_REPLIES, UNTRIED_RESTARTS, VACUOUS_SCENARIO,
+    UNCONFIRMED, UNMEASURED_KEY_SHARE, UNREADABLE_REPLIES, UNTRIED_RESTARTS, VACUOUS_SCENARIO,
 };
 use super::sweep_numbers::is_rarely_served;
 use super::tolerated::consequence;
@@ -301,6 +301,7 @@ fn describe(failure: &str) -> String {
         PANICS => "panics or uncaught exceptions",
         SERDE_ERRORS => "values that a node could not serialise or load",
         UNREADABLE_REPLIES => "replies that a node could not deserialise",
+        UNCONFIRMED => "a failure that did not recur alone",
         OVERLOAD => "too much load to be judged",
         // Keep the names that the Elle checker gives to anomalies, such as G1b, unchanged.
         other if other.starts_with(char::is_uppercase) || other.contains("PL-") => other,

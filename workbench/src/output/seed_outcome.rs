@@ -72,6 +72,9 @@ pub struct SeedOutcome {
 /// The value of [`SeedOutcome::failure`] when the machine was too overloaded to judge a run of real processes.
 pub(crate) const OVERLOAD: &str = "overload";
 
+/// The value of [`SeedOutcome::failure`] when real processes failed beside other runs, but not alone.
+pub(crate) const UNCONFIRMED: &str = "unconfirmed";
+
 /// The finding for a valid run that didn't really test restarts: none of its kills could have revealed lost state.
 pub(crate) const UNTRIED_RESTARTS: &str = "untried-restarts";
 

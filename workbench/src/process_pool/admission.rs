@@ -80,6 +80,8 @@ struct Run {
     nodes: usize,
     /// The run takes at least this share of the processor budget, even if its measured usage is lower.
     reserved: f64,
+    /// Whether another run has been in progress at the same time.
+    has_overlapped: bool,
     is_set_up: bool,
     usage: Option<Usage>,
 }
@@ -125,6 +127,17 @@ impl Admission {
         self.next_ticket
     }
 
+    /// Adds a run that must execute alone, at the front of the queue. There can be only one such run at a time.
+    pub fn enqueue_first(&mut self, nodes: usize) -> Ticket {
+        self.waiting.insert(0, Run { nodes, reserved: WHOLE_MACHINE, ..Run::default() });
+        0
+    }
+
+    /// Whether a run in progress has had the pool to itself so far.
+    pub fn is_alone(&self, ticket: Ticket) -> bool {
+        self.running.get(&ticket).is_some_and(|run| !run.has_overlapped)
+    }
+
     /// Admits a queued run if it is next and there is capacity. Otherwise, `Err` holds the number of runs ahead of it.
     pub fn admit(&mut self, ticket: Ticket) -> Result<(), usize> {
         let ahead = self.waiting.range(..ticket).count();
@@ -132,6 +145,9 @@ impl Admission {
             return Err(ahead);
         }
         self.running.extend(self.waiting.remove_entry(&ticket));
+        if self.running.len() > 1 {
+            self.running.values_mut().for_each(|run| run.has_overlapped = true);
+        }
         Ok(())
     }
 

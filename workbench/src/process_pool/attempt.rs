@@ -70,6 +70,8 @@ pub fn attempt(
         seed,
         recording,
         is_spoiled: spoiled.is_some(),
+        is_unconfirmed: false,
+        was_alone: false,
         outcome: spoiled.map_or(outcome, Err),
         has_called_service: watchdog.has_called_service(),
         journal: journal.take(),

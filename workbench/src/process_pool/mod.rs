@@ -11,6 +11,10 @@
 //!
 //! `admission` decides whether there is capacity, and `attempt` performs one run. `spoiled` decides whether the
 //! machine's load may have made a run fail. Such a run is called *spoiled*.
+//!
+//! Concurrent runs can also disturb each other, if their nodes share a file or a port. So the pool's first failure
+//! counts only if its seed also fails alone. If the seed keeps passing, its verdict is unknown, because the bug may just
+//! be rare. From then on, the pool executes one run at a time.
 
 mod admission;
 mod attempt;
@@ -39,6 +43,9 @@ const POLL: Duration = Duration::from_millis(20);
 /// How much of the machine a spoiled run reserves for its first and second retry. The second retry runs alone.
 const RESERVED_SHARES: [f64; 2] = [0.25, WHOLE_MACHINE];
 
+/// How many times the first failing seed must pass alone before concurrent runs are suspected.
+const ATTEMPTS_ALONE: usize = 3;
+
 /// A pool that runs many clusters of the same node program. Each clone is a *handle* to the same pool.
 ///
 /// The pool works only in the `workbench` executable. That is because each run starts a copy of the current executable
@@ -48,10 +55,31 @@ pub(crate) struct ProcessPool {
     command: Arc<NodeCommand>,
     admission: Arc<Mutex<Admission>>,
     has_called_service: Arc<AtomicBool>,
-    /// The share of the machine that each of this handle's runs reserves.
-    share: f64,
+    /// Locked while the first failing seed runs alone, so that other failures wait for the result.
+    overlap: Arc<Mutex<Overlap>>,
     /// This handle's nested scopes, outermost first. Cancelling any of them cancels this handle's runs.
     scopes: Vec<Arc<Scope>>,
+}
+
+/// Whether it matters that runs overlap.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Overlap {
+    /// No run has failed yet.
+    #[default]
+    Untested,
+    /// The first failing seed has also failed alone.
+    Harmless,
+    /// The first failing seed has passed alone.
+    Suspect,
+}
+
+/// When a run may start.
+#[derive(Clone, Copy)]
+enum Turn {
+    /// After the runs that are already queued, with at least this share of the machine.
+    Queued(f64),
+    /// Before the queued runs, and alone.
+    First,
 }
 
 /// A group of runs that can be cancelled together.
@@ -69,7 +97,7 @@ impl ProcessPool {
             command: Arc::new(command),
             admission,
             has_called_service: Arc::default(),
-            share: 0.0,
+            overlap: Arc::default(),
             scopes: vec![Arc::default()],
         }
     }
@@ -77,11 +105,6 @@ impl ProcessPool {
     /// Allows at most `jobs` concurrent runs, for all handles together.
     pub fn limit(&self, jobs: usize) {
         self.admission.lock().jobs = jobs;
-    }
-
-    /// Makes each run of this handle execute alone, with no other run in progress.
-    pub fn exclusive(self) -> ProcessPool {
-        ProcessPool { share: WHOLE_MACHINE, ..self }
     }
 
     /// The maximum number of concurrent runs. Calling `run_seed` from more threads than this gains nothing.
@@ -144,39 +167,88 @@ impl ProcessPool {
         if has_started { Ok(()) } else { run.outcome.map(drop) }
     }
 
-    /// Waits for capacity, then executes and checks the run for `seed`. Retries if load may have made the run fail.
-    /// Returns an error if the program can't be started, or if the run is cancelled.
+    /// Waits for capacity, then executes and checks the run for `seed`. Retries if load or another run may have made it
+    /// fail. Returns an error if the program can't be started, or if the run is cancelled.
     pub fn run_seed(&self, options: &Options, seed: u64) -> Result<ProcessRun, Error> {
         let _counted: Vec<_> = self.scopes.iter().map(|scope| scope.runs.clone()).collect();
-        let options = options.for_seed(seed);
+        let run = self.run_unspoiled(&options.for_seed(seed), seed)?;
+        if run.blames_nodes() { self.confirm(run) } else { Ok(run) }
+    }
+
+    /// Returns a run of the same seed whose result doesn't depend on other runs, or else `failing` without its verdict.
+    fn confirm(&self, failing: ProcessRun) -> Result<ProcessRun, Error> {
+        let mut overlap = self.overlap.lock();
+        match *overlap {
+            Overlap::Harmless => Ok(failing),
+            Overlap::Suspect => {
+                drop(overlap);
+                self.repeat_alone(failing, Turn::Queued(WHOLE_MACHINE), 1)
+            }
+            Overlap::Untested => {
+                let run = self.repeat_alone(failing, Turn::First, ATTEMPTS_ALONE)?;
+                if run.blames_nodes() {
+                    *overlap = Overlap::Harmless;
+                } else {
+                    *overlap = Overlap::Suspect;
+                    self.limit(1);
+                }
+                Ok(run)
+            }
+        }
+    }
+
+    fn repeat_alone(
+        &self,
+        failing: ProcessRun,
+        turn: Turn,
+        attempts: usize,
+    ) -> Result<ProcessRun, Error> {
+        if failing.was_alone {
+            return Ok(failing);
+        }
+        for _ in 0..attempts {
+            let run = self.run_once(&failing.options, failing.seed, turn)?;
+            if run.blames_nodes() {
+                return Ok(run);
+            }
+        }
+        Ok(failing.unconfirmed())
+    }
+
+    fn run_unspoiled(&self, options: &Options, seed: u64) -> Result<ProcessRun, Error> {
         let is_suspect = |attempt: &Result<ProcessRun, Error>| match attempt {
             Ok(run) => run.is_spoiled || run.outcome.as_ref().is_err_and(is_shortage),
             Err(error) => is_shortage(error),
         };
-        let mut attempt = self.run_once(&options, seed, self.share);
+        let mut attempt = self.run_once(options, seed, Turn::Queued(0.0));
         for share in RESERVED_SHARES {
             if is_suspect(&attempt) {
                 // Free the spoiled run's memory before the next attempt waits for capacity.
                 drop(attempt);
-                attempt = self.run_once(&options, seed, share.max(self.share));
+                attempt = self.run_once(options, seed, Turn::Queued(share));
             }
         }
         attempt
     }
 
-    fn run_once(&self, options: &Options, seed: u64, share: f64) -> Result<ProcessRun, Error> {
-        let reservation = self.wait_for_capacity(options.nodes.count(), share)?;
+    fn run_once(&self, options: &Options, seed: u64, turn: Turn) -> Result<ProcessRun, Error> {
+        let reservation = self.wait_for_capacity(options.nodes.count(), turn)?;
         let run = attempt(&self.command, options, seed, |is_set_up, usage| {
             self.admission.lock().report(reservation.ticket, is_set_up, usage);
             !self.is_cancelled()
         });
+        let was_alone = self.admission.lock().is_alone(reservation.ticket);
+        let run = run.map(|run| ProcessRun { was_alone, ..run });
         let has_called = run.as_ref().is_ok_and(|run| run.has_called_service);
         self.has_called_service.fetch_or(has_called, Ordering::Relaxed);
         if self.is_cancelled() { Err(Error::Interrupted) } else { run }
     }
 
-    fn wait_for_capacity(&self, nodes: usize, share: f64) -> Result<Reservation<'_>, Error> {
-        let ticket = self.admission.lock().enqueue(nodes, share);
+    fn wait_for_capacity(&self, nodes: usize, turn: Turn) -> Result<Reservation<'_>, Error> {
+        let ticket = match turn {
+            Turn::Queued(share) => self.admission.lock().enqueue(nodes, share),
+            Turn::First => self.admission.lock().enqueue_first(nodes),
+        };
         let reservation = Reservation { admission: &self.admission, ticket };
         loop {
             if self.is_cancelled() {

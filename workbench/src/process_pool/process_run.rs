@@ -7,9 +7,10 @@ use std::io::Write;
 
 use runner::cluster::failure;
 use runner::system::LoggedProblem;
-use world::checker::Verdict;
+use world::checker::{Finding, Verdict};
 use world::error::Error;
 use world::record::recording::Recording;
+use world::text::wrap;
 use world::workload::Results;
 
 use crate::options::Options;
@@ -18,6 +19,9 @@ use crate::output::panics::{first_panic_in, log_lines, panics_in};
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::run::{FinishedRun, KeptJournal};
 use crate::store::Store;
+
+const UNCONFIRMED: &str = "Either the failure is rare, or concurrent runs share a file or a port. Any remaining seeds \
+    run one at a time. To do that from the start, pass --jobs 1.";
 
 /// A run's results, its journal (the log of all messages) and its nodes' logs, in memory.
 #[derive(Debug)]
@@ -30,6 +34,10 @@ pub(crate) struct ProcessRun {
     pub outcome: Result<Results, Error>,
     /// Whether the run may have failed only because the machine was overloaded. If so, `outcome` is an error.
     pub is_spoiled: bool,
+    /// Whether the run failed beside other runs, but its seed did not fail alone. If so, `outcome` is an error.
+    pub is_unconfirmed: bool,
+    /// Whether the pool had no other run in progress.
+    pub(super) was_alone: bool,
     pub(super) has_called_service: bool,
     pub(super) journal: String,
     /// What each node wrote to stderr.
@@ -46,6 +54,29 @@ impl ProcessRun {
     pub fn has_failed(&self) -> bool {
         let is_valid = self.outcome.as_ref().is_ok_and(|results| results.verdict == Verdict::Valid);
         !is_valid && !self.is_spoiled
+    }
+
+    /// Whether the run is invalid, or was ended by its nodes.
+    pub(super) fn blames_nodes(&self) -> bool {
+        match &self.outcome {
+            Ok(results) => results.verdict == Verdict::Invalid,
+            Err(error) => {
+                matches!(error, Error::Node { .. } | Error::Storm { .. } | Error::Stalled { .. })
+            }
+        }
+    }
+
+    /// Withdraws the verdict of a failing run whose seed did not fail alone.
+    pub(super) fn unconfirmed(self) -> ProcessRun {
+        let failure = match &self.outcome {
+            Ok(results) => results.deciding_finding().map_or("", Finding::name).to_owned(),
+            Err(error) => error.to_string(),
+        };
+        let why = format!(
+            "it failed beside other runs, but not alone\n\n{}\nThe failure was: {failure}",
+            wrap("", "", UNCONFIRMED)
+        );
+        ProcessRun { outcome: Err(Error::Asked(why)), is_unconfirmed: true, ..self }
     }
 
     pub fn finished(self) -> FinishedRun<'static> {

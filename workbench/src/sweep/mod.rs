@@ -36,7 +36,7 @@ use crate::output::run_info::RunInfo;
 pub use crate::output::seed_outcome::SeedOutcome;
 use crate::output::seed_outcome::{
     CLOSED_CLIENT, DIRECTED_RACE, FEW_OPERATIONS, OVERLOAD, PANICS, PartitionOutcome, SERDE_ERRORS,
-    UNMEASURED_KEY_SHARE, UNREADABLE_REPLIES, UNTRIED_RESTARTS, VACUOUS_SCENARIO,
+    UNCONFIRMED, UNMEASURED_KEY_SHARE, UNREADABLE_REPLIES, UNTRIED_RESTARTS, VACUOUS_SCENARIO,
 };
 use crate::output::tolerated::avoidable_reply;
 use crate::process_pool::{ProcessPool, ProcessRun};
@@ -69,6 +69,11 @@ impl SeedOutcome {
     fn of_processes(seed: u64, run: &ProcessRun) -> SeedOutcome {
         match &run.outcome {
             Ok(results) => SeedOutcome::of(seed, &run.options, &run.recording, results),
+            Err(error) if run.is_unconfirmed => SeedOutcome {
+                verdict: Some(Verdict::Unknown),
+                failure: Some(UNCONFIRMED.into()),
+                ..SeedOutcome::without_verdict(seed, error)
+            },
             Err(error) if run.is_spoiled => SeedOutcome {
                 verdict: Some(Verdict::Unknown),
                 failure: Some(OVERLOAD.into()),

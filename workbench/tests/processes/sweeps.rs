@@ -33,6 +33,8 @@ crate::tests![
     the_smallest_run_keeps_its_exception,
     fail_fast_ends_an_endless_sweep,
     with_one_job_runs_do_not_overlap,
+    a_failure_that_only_concurrent_runs_cause_is_unknown,
+    shrinking_rejects_a_failure_that_only_concurrent_runs_cause,
     the_printed_shrink_command_keeps_the_limit_on_jobs_and_the_nodes_last_words,
     a_delayed_run_is_retried,
     a_run_that_is_always_delayed_is_unknown,
@@ -341,6 +343,26 @@ fn with_one_job_runs_do_not_overlap() {
     let script = format!("echo $$ > \"$OUT/owner\"\n{}", generator(reply));
     let sweep = scripted("sweep", &script).flags(SHORT).flags("--node-count 1");
     ends(sweep.flags("-w unique-ids --seeds 3 --jobs 1").run(), Some(0), &["3: 3 valid"]);
+}
+
+/// A node that exits if another node has started since it did.
+fn needs_the_machine(command: &str) -> Launcher {
+    let reply = r#"[ "$(tail -n 1 "$OUT/pids")" = $$ ] || exit 1; reply '"type":"generate_ok","id":'$((n += 1))"#;
+    let launcher = scripted(command, &generator(reply)).flags(SHORT);
+    launcher.flags("-w unique-ids --node-count 1 --time-limit 1 --jobs 2")
+}
+
+fn a_failure_that_only_concurrent_runs_cause_is_unknown() {
+    let finished = needs_the_machine("sweep").flags("--seeds 5").run();
+    let finished = ends(finished, Some(2), &["unknown", "a failure that did not recur alone"]);
+    assert!(finished.stderr.contains("The failure was: n0 exited"), "{}", finished.stderr);
+    let runs = stored(&finished, "runs.jsonl");
+    assert!(runs.lines().last().is_some_and(|run| run.contains(r#""verdict":"valid""#)), "{runs}");
+}
+
+fn shrinking_rejects_a_failure_that_only_concurrent_runs_cause() {
+    let finished = needs_the_machine("shrink").flags("--seed 1").run();
+    finished.fails(254, &["it failed beside other runs, but not alone"]);
 }
 
 fn the_printed_shrink_command_keeps_the_limit_on_jobs_and_the_nodes_last_words() {

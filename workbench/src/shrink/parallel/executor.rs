@@ -22,11 +22,6 @@ pub(super) trait Executor {
     /// Abandons the current round, and starts another. If the cases can't all run at once, earlier cases start first.
     fn start(&mut self, cases: Vec<Case>);
 
-    /// Like [`Executor::start`], but runs a single case, with no other run in progress.
-    fn start_alone(&mut self, case: Case) {
-        self.start(vec![case]);
-    }
-
     /// Waits briefly for a run to end. Returns the case's index and its run, or an error if the run has no verdict.
     fn next(&mut self) -> Option<(usize, Result<Self::Run, Error>)>;
 
@@ -74,11 +69,15 @@ impl ProcessExecutor {
         let pool = pool.scope();
         ProcessExecutor { round: pool.scope(), pool, started: Instant::now(), ended: channel().1 }
     }
+}
 
-    fn start_in(&mut self, round: ProcessPool, cases: Vec<Case>) {
+impl Executor for ProcessExecutor {
+    type Run = ProcessRun;
+
+    fn start(&mut self, cases: Vec<Case>) {
         self.round.cancel();
         let (sender, ended) = channel();
-        (self.round, self.started, self.ended) = (round, Instant::now(), ended);
+        (self.round, self.started, self.ended) = (self.pool.scope(), Instant::now(), ended);
         for (index, case) in cases.into_iter().enumerate() {
             let (round, own_sender) = (self.round.clone(), sender.clone());
             // Sending fails only if the round has been abandoned.
@@ -88,18 +87,6 @@ impl ProcessExecutor {
                 drop(sender.send((index, Err(error))));
             }
         }
-    }
-}
-
-impl Executor for ProcessExecutor {
-    type Run = ProcessRun;
-
-    fn start(&mut self, cases: Vec<Case>) {
-        self.start_in(self.pool.scope(), cases);
-    }
-
-    fn start_alone(&mut self, case: Case) {
-        self.start_in(self.pool.scope().exclusive(), vec![case]);
     }
 
     fn next(&mut self) -> Option<(usize, Result<ProcessRun, Error>)> {

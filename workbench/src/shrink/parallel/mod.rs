@@ -17,8 +17,7 @@
 //!
 //! A single failure may be due to chance, so the next round also repeats the best case. If that case rarely fails, the
 //! search falls back to a larger case (see `trials`). If any case was flaky, an extra round of repeats picks the winner
-//! and measures its failure rate. That winner then runs alone, because concurrent runs can disturb each other.
-//! If it never fails alone, one more round looks for a larger case that does.
+//! and measures its failure rate.
 //!
 //! Shrinking never shortens the recovery time, because a correct node could then fail just for being slow.
 
@@ -53,33 +52,21 @@ pub(crate) struct Confirmed<R> {
     pub run: R,
     rounds: usize,
     repeats: Reliability,
-    /// Whether the case failed when it ran alone. This is tried only if failures are flaky.
-    fails_alone: Option<bool>,
-    /// Whether the case has replaced a smaller one that never failed alone.
-    has_fallen_back: bool,
 }
 
 impl<R: CaseRun> Confirmed<R> {
-    /// Whether the case passed in all its repeats, and also when it ran alone.
+    /// Whether the case passed in all its repeats.
     pub fn is_unconfirmed(&self) -> bool {
-        self.repeats.failed == 0 && self.fails_alone == Some(false)
+        self.repeats.runs >= REPEATS && self.repeats.failed == 0
     }
 
     pub fn reliability(&self) -> String {
         let Reliability { runs, failed } = self.repeats;
         let repeats = format!("It failed again in {failed} of {runs} repeats");
-        let sentences = match self.fails_alone {
-            _ if runs == 0 => "It failed once, and was not repeated.".to_owned(),
-            Some(false) => format!(
-                "{repeats}. It always passed when it ran alone. Either the failure is rare, or concurrent runs share a file \
-                 or a port. To tell which, sweep with --jobs 1."
-            ),
+        match runs {
+            0 => "It failed once, and was not repeated.".to_owned(),
             _ if failed == runs => format!("{repeats}."),
             _ => format!("{repeats}, so you may have to run it several times."),
-        };
-        match self.has_fallen_back {
-            true => sentences + " A smaller scenario failed too, but not when it ran alone.",
-            false => sentences,
         }
     }
 
@@ -134,10 +121,10 @@ fn shrink<E: Executor>(
     let mut search = Rounds::new(case, failure, run);
     search.rounds = first_rounds;
     let is_cut_short = failure != MISSED_TARGETS && search.run(executor, should_continue).is_err();
-    let Rounds { trials, rounds, runs, fails_alone, has_fallen_back, .. } = search;
+    let Rounds { trials, rounds, runs, .. } = search;
     let Trial { case: smallest, run, repeats, .. } = trials.into_best();
     let shrunk = Shrunk { case: smallest, failure, from: case.size(), runs, is_cut_short };
-    Ok(Confirmed { shrunk, run, rounds, repeats, fails_alone, has_fallen_back })
+    Ok(Confirmed { shrunk, run, rounds, repeats })
 }
 
 /// Runs a case several times at once, and returns the first run that fails.

@@ -1,6 +1,5 @@
 //! The rounds of a search for a smaller failing case. Each round runs simpler versions of the best case in parallel.
 
-use std::cmp::Reverse;
 use std::iter::repeat_n;
 use std::time::Duration;
 
@@ -36,9 +35,6 @@ const HEDGE: usize = 3;
 /// Such a large case will probably be replaced soon.
 const FEW_OPERATIONS: usize = 12;
 
-/// How many times a flaky case is run alone. If it never fails alone, concurrent runs may have caused its failures.
-pub(super) const ATTEMPTS_ALONE: usize = 3;
-
 pub struct Progress<'a> {
     pub best: &'a Case,
     /// The number of the current round, starting at 1.
@@ -55,10 +51,6 @@ pub(super) struct Rounds<R> {
     original: Symptoms,
     /// Whether candidates that send a request to an isolated node are skipped.
     spares_isolated_nodes: bool,
-    /// Whether the best case failed when it ran alone. `None` unless that was tried.
-    pub fails_alone: Option<bool>,
-    /// Whether the best case has replaced a smaller one that never failed alone.
-    pub has_fallen_back: bool,
     pub trials: Trials<R>,
     /// The edits behind the last round's runners-up. The next round tries these edits on the best case.
     edits: Vec<Edit>,
@@ -76,8 +68,6 @@ impl<R: CaseRun> Rounds<R> {
             failure,
             original: run.symptoms(failure),
             spares_isolated_nodes: case.is_partitioned_only_by_checks(),
-            fails_alone: None,
-            has_fallen_back: false,
             trials: Trials::new(case, run),
             edits: vec![],
             rounds: 0,
@@ -126,42 +116,6 @@ impl<R: CaseRun> Rounds<R> {
         }
         let repeats = self.repeat(&finalists, executor, should_continue)?;
         self.trials.decide(&finalists, &repeats);
-        let winner = self.trials.best().case.clone();
-        self.run_alone(&winner, executor, should_continue)?;
-        if self.fails_alone == Some(false) {
-            self.fall_back(executor, should_continue)?;
-        }
-        Ok(())
-    }
-
-    /// Tries to replace a best case that never fails alone with a larger case that does.
-    ///
-    /// If a failure depends on a threshold, such as the size of a disk, each simplification makes it a little rarer. Some
-    /// of a round's many candidates still fail by chance, so the search can end with a case that almost never fails.
-    fn fall_back(
-        &mut self,
-        executor: &mut impl Executor<Run = R>,
-        should_continue: &mut dyn FnMut(Progress) -> bool,
-    ) -> Result<(), Over> {
-        let cases = self.trials.fallbacks(WIDTH / REPEATS);
-        if cases.is_empty() {
-            return Ok(());
-        }
-        let repeats = self.repeat(&cases, executor, should_continue)?;
-        let usually_fails = |&index: &usize| repeats[index].failed > REPEATS / 2;
-        // Of the cases that fail most often, this is the smallest. If its repeats only disturbed each other, the
-        // largest case may still show a real bug.
-        let steadiest = (0..cases.len()).min_by_key(|&index| Reverse(repeats[index].failed));
-        let largest = Some(cases.len() - 1).filter(|&index| Some(index) != steadiest);
-        for index in steadiest.into_iter().chain(largest).filter(usually_fails) {
-            // `fails_alone` stays false unless this case fails alone, and so becomes the best case.
-            self.run_alone(&cases[index], executor, should_continue)?;
-            if self.fails_alone == Some(true) {
-                self.trials.choose(&cases[index], repeats[index]);
-                self.has_fallen_back = true;
-                break;
-            }
-        }
         Ok(())
     }
 
@@ -186,38 +140,6 @@ impl<R: CaseRun> Rounds<R> {
             repeats[index % cases.len()].add(run.is_ok_and(|run| self.has_same_failure(&run)));
         }
         Ok(repeats)
-    }
-
-    /// Runs `case` alone until it fails, and sets `fails_alone` after each run. Concurrent runs can cause a flaky failure
-    /// if their nodes share a file or a port.
-    fn run_alone(
-        &mut self,
-        case: &Case,
-        executor: &mut impl Executor<Run = R>,
-        should_continue: &mut dyn FnMut(Progress) -> bool,
-    ) -> Result<(), Over> {
-        for ended in 0..ATTEMPTS_ALONE {
-            let best = &self.trials.best().case;
-            executor.start_alone(case.clone());
-            let run = loop {
-                let progress = Progress { best, round: self.rounds, ended, runs: ATTEMPTS_ALONE };
-                if !should_continue(progress) {
-                    return Err(Over);
-                }
-                if let Some((_, run)) = executor.next() {
-                    break run;
-                }
-            };
-            self.runs += 1;
-            let Ok(run) = run else { break };
-            self.fails_alone = Some(self.has_same_failure(&run));
-            if self.fails_alone == Some(true) {
-                // Report this run, because no other run can have disturbed it.
-                self.trials.replace_run(case, run);
-                break;
-            }
-        }
-        Ok(())
     }
 
     /// The untried cases that could replace the best one.

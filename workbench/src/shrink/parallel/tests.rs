@@ -21,8 +21,6 @@ const COUNTER: &str =
 struct FakeRun {
     run: JudgedRun,
     is_lucky: bool,
-    /// How many runs had ended before this one.
-    position: usize,
 }
 
 impl CaseRun for FakeRun {
@@ -71,7 +69,7 @@ impl FakeExecutor {
 
     fn simulate(&self, case: &Case, is_lucky: bool) -> FakeRun {
         let run = judge_run(self.program.clone(), &case.as_options().unwrap(), case.seed);
-        FakeRun { run: run.unwrap(), is_lucky, position: self.ended.len() }
+        FakeRun { run: run.unwrap(), is_lucky }
     }
 }
 
@@ -211,62 +209,6 @@ fn a_case_that_rarely_fails_gives_way_to_a_larger_one() {
     let Confirmed { shrunk, repeats, .. } = never_retries(is_lucky).shrink(&partitioned());
     assert_eq!(shrunk.case.size(), "1 operation, 3 nodes and 1 partition");
     assert_eq!(repeats, ALWAYS);
-}
-
-/// A case with one operation fails often enough to win, but not in its last runs, which are those alone.
-fn passes_alone(case: &Case, earlier: usize) -> bool {
-    case.operations().len() == 1 && (earlier == 1 || earlier > REPEATS)
-}
-
-#[test]
-fn a_case_that_never_fails_alone_gives_way_to_a_larger_one() {
-    let mut executor = never_retries(passes_alone);
-    let confirmed = executor.shrink(&partitioned());
-    assert!(confirmed.shrunk.case.operations().len() > 1, "{}", confirmed.describe(1.0));
-    assert_eq!(confirmed.run.position, executor.ended.len() - 1, "the run alone is reported");
-    assert_eq!(
-        confirmed.reliability(),
-        "It failed again in 5 of 5 repeats. A smaller scenario failed too, but not when it ran alone."
-    );
-}
-
-#[test]
-fn the_largest_case_is_chosen_if_no_smaller_one_fails_alone() {
-    // Like concurrent runs that share a file, cases with a few operations fail in all their repeats, but not alone.
-    let is_lucky = |case: &Case, earlier| {
-        passes_alone(case, earlier) || (case.operations().len() <= 64 && earlier > REPEATS)
-    };
-    let confirmed = never_retries(is_lucky).shrink(&partitioned());
-    assert!(confirmed.shrunk.case.operations().len() > 64, "{}", confirmed.describe(1.0));
-}
-
-#[test]
-fn the_fallbacks_differ_in_size_and_include_the_largest_case() {
-    let (case, _) = never_retries(|_, _| false).sweep(&partitioned());
-    let with = |count: usize| case.with(&case.operations()[..count], &[]);
-    let mut trials = trials::Trials::new(&with(1), ());
-    for count in [2, 3, 4, 7, 12, 30, 60, 70] {
-        trials.record(&with(count), Some(()));
-    }
-    let sizes: Vec<_> = trials.fallbacks(5).iter().map(|case| case.operations().len()).collect();
-    assert_eq!(sizes, [2, 4, 7, 12, 70]);
-}
-
-#[test]
-fn a_search_that_is_stopped_after_a_pass_alone_reports_that_pass() {
-    // The last round is that of the fallbacks. The runs alone end the round before it.
-    let round = never_retries(passes_alone).shrink(&partitioned()).rounds - 1;
-    let mut should_continue =
-        |now: Progress| (now.round, now.ended, now.runs) != (round, 1, rounds::ATTEMPTS_ALONE);
-    let mut executor = never_retries(passes_alone);
-    let (case, run) = executor.sweep(&partitioned());
-    let stopped = shrink(&mut executor, &case, Some(run), &mut should_continue).unwrap();
-    assert!(stopped.shrunk.is_cut_short);
-    assert!(
-        stopped.reliability().contains("passed when it ran alone"),
-        "{}",
-        stopped.reliability()
-    );
 }
 
 #[test]

@@ -29,7 +29,7 @@ pub struct Trial<R> {
     pub case: Case,
     pub size: Size,
     clutter: Clutter,
-    /// A run in which the case failed: the one that ran alone, or else the first.
+    /// The first run in which the case failed.
     pub run: R,
     pub repeats: Reliability,
     /// Whether the case has also passed at least once.
@@ -86,13 +86,6 @@ impl<R> Trials<R> {
         self.failing.sort_by(|one, other| one.rank().cmp(&other.rank()));
     }
 
-    /// Replaces the failed run that is kept for `case`.
-    pub fn replace_run(&mut self, case: &Case, run: R) {
-        if let Some(trial) = self.failing.iter_mut().find(|trial| trial.case == *case) {
-            trial.run = run;
-        }
-    }
-
     pub fn has_tried(&self, case: &Case) -> bool {
         self.passing.contains(case) || self.failing.iter().any(|trial| trial.case == *case)
     }
@@ -123,28 +116,8 @@ impl<R> Trials<R> {
         let is_clear =
             best > simplest && (best == REPEATS || simplest == 0 || best - simplest > REPEATS / 2);
         let winner = if is_clear { 0 } else { last };
-        self.choose(&finalists[winner], repeats[winner]);
-    }
-
-    /// Makes `case` the best case, whatever its rank. This holds until another run is recorded.
-    pub fn choose(&mut self, case: &Case, repeats: Reliability) {
-        self.failing.sort_by_key(|trial| trial.case != *case);
-        self.failing[0].repeats = repeats;
-    }
-
-    /// Up to `count` failing cases that are larger than the best one, smallest first. Similar cases tend to be equally
-    /// flaky, so this takes only the largest case with at most 1, 2, 4, 8, … operations. The largest case of all
-    /// is always included.
-    pub fn fallbacks(&self, count: usize) -> Vec<Case> {
-        let mut larger: Vec<_> =
-            self.failing.iter().filter(|trial| trial.size > self.best().size).collect();
-        larger.sort_by_key(|trial| trial.size);
-        let limit = |trial: &Trial<R>| trial.size.operations.next_power_of_two();
-        let groups = larger.chunk_by(|one, other| limit(one) == limit(other));
-        let mut cases: Vec<_> =
-            groups.filter_map(|group| Some(group.last()?.case.clone())).collect();
-        let largest = cases.pop();
-        cases.into_iter().take(count - 1).chain(largest).collect()
+        self.failing.sort_by_key(|trial| trial.case != finalists[winner]);
+        self.failing[0].repeats = repeats[winner];
     }
 
     /// The cases that still need repeats, best first. The list stops at the first case that has had all its repeats.
