@@ -1,6 +1,5 @@
 //! A test in a project outside the clone asks the same question as `make test`.
 
-use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use common::{Handler, Node, Result};
@@ -56,17 +55,8 @@ impl Handler for CountsInStatic {
 }
 
 #[test]
-fn a_static_does_not_fail_a_test() {
+#[should_panic(expected = "  cargo run --example simulate-ids -- sweep --seeds ")]
+fn a_server_with_a_static_gets_a_command_instead_of_a_verdict() {
     Stage::with_flags("ids", "-w unique-ids --time-limit 2")
         .assert_meets_challenge::<CountsInStatic>();
-}
-
-#[test]
-fn a_passing_test_shows_the_command_that_decides_whether_a_static_matters() {
-    let mut test = Command::new(std::env::current_exe().unwrap());
-    test.args(["--exact", "assessment::a_static_does_not_fail_a_test"]);
-    let output = test.env_remove("RUST_TEST_NOCAPTURE").output().unwrap();
-    let shown = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success() && shown.starts_with("warning: ids has a static"), "{shown}");
-    assert!(shown.contains("cargo run --example simulate-ids -- sweep --seeds "), "{shown}");
 }

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use common::Handler;
 use runner::cluster::tasks::Program;
-use runner::console::print_stderr;
 use runner::system::without_test_capture;
 use runner::virtual_time::state_leak_evidence;
 use workbench_make::shell::quoted;
@@ -23,6 +22,7 @@ use crate::challenge::{Catalogue, challenge_of};
 use crate::options::Options;
 use crate::options::words::values;
 use crate::output::seed_outcome::SeedOutcome;
+use crate::simulation::distortion::{reject_static, shared_in_test};
 use crate::simulation::stage::{Stage, print_in_test};
 use crate::sweep::{Next, Sweep};
 
@@ -40,8 +40,8 @@ impl Stage {
     ///
     /// Panics if the server fails. The message names the finding, the seed, and the command that explains the run.
     ///
-    /// All nodes of a test share every `static`, unlike real nodes. If the server has one, this prints a warning, even
-    /// in a test that passes. The warning has a command that separates the nodes.
+    /// All nodes of a test share every `static`, unlike real nodes. If the server has one, there is no verdict, and
+    /// this panics with a command that separates the nodes.
     pub fn assert_meets_challenge<H: Handler>(&self) {
         let program = Program::of::<H>();
         match without_test_capture(|| assess(self, program)) {
@@ -64,23 +64,13 @@ fn flags_of(challenge: &str) -> Result<String, Error> {
 fn assess(stage: &Stage, program: Program) -> Result<Result<String, String>, Error> {
     let requirements = &assignment(stage)?.requirements()?;
     let tester = &InProcess { name: &stage.name, program };
-    let warning = tester.warning_of_statics(&requirements.flags)?;
-    if let Some(warning) = &warning {
-        // The harness would hide the `eprintln!` of a test that passes.
-        print_stderr(warning);
-    }
+    tester.reject_shared_state(&requirements.flags)?;
     let seeds = default_seeds(&requirements.flags);
     let assessor = Assessor { requirements, seeds, tester, progress: &Silent };
 
     let assessment = now(assessor.assess())?;
     let report = now(assessor.report(&assessment))?;
-    Ok(match (assessment.result, warning) {
-        (Ok(_), _) => Ok(report),
-        (Err(_), None) => Err(report),
-        (Err(_), Some(warning)) => {
-            Err(format!("{warning}\n\nThe shared state may be the only cause of this:\n{report}"))
-        }
-    })
+    Ok(if assessment.result.is_ok() { Ok(report) } else { Err(report) })
 }
 
 /// Divides a stage's flags into one of the tutorial's challenges, if they start with one, and the rest.
@@ -113,34 +103,22 @@ struct InProcess<'a> {
 }
 
 impl InProcess<'_> {
-    /// `make test` can give each node a process, and so its own statics, but a test can't. Nor can it tell whether that
-    /// matters: a shared counter changes the replies, but they may be right either way.
-    fn warning_of_statics(&self, flags: &[String]) -> Result<Option<String>, Error> {
+    /// `make test` can give each node a process, and so its own statics, but a test can't.
+    fn reject_shared_state(&self, flags: &[String]) -> Result<(), Error> {
         let name = self.name;
-        let evidence = state_leak_evidence(&self.program, &parse(flags)?.run_settings());
-        let (state, command) = match (self.program.own_static(), &evidence) {
-            (None, None) => return Ok(None),
-            (Some(variable), _) => (
-                format!("has a static, such as {variable}"),
-                format!(
-                    "cargo run --example simulate-{name} -- sweep --seeds {}",
-                    default_seeds(flags)
-                ),
-            ),
-            // The static is in another crate, or the program has no symbols. Only real processes are sure to separate it.
-            (None, Some(_)) => (
-                "keeps state in a static or a file".to_owned(),
-                format!("cargo build && workbench sweep --bin target/debug/{name}"),
-            ),
-        };
+        let seeds = default_seeds(flags);
+        let words = flags.iter().map(quoted).collect::<Vec<_>>().join(" ");
+        let sweep = format!("cargo run --example simulate-{name} -- sweep --seeds {seeds} {words}");
+        reject_static(&self.program, &sweep)?;
 
-        let text = format!(
-            "warning: {name} {state}. All nodes and runs of a test share it, unlike real nodes, so this test's \
-             verdict may be wrong. {} Keep the state in fields of your server, or let this command decide:",
-            evidence.unwrap_or_default()
-        );
-        let flags: Vec<String> = flags.iter().map(quoted).collect();
-        Ok(Some(format!("{}  {command} {}", wrap("", "", &text), flags.join(" "))))
+        // The state is in a file, or in a crate that isn't searched. Only real processes are sure to separate it.
+        let Some(evidence) = state_leak_evidence(&self.program, &parse(flags)?.run_settings())
+        else {
+            return Ok(());
+        };
+        let sweep = format!("cargo build && workbench sweep --bin target/debug/{name} {words}");
+        let error = shared_in_test("this server's static or file", &sweep);
+        Err(Error::Asked(format!("{}{error}", wrap("", "", &evidence))))
     }
 }
 

@@ -63,7 +63,7 @@ impl TestArguments {
             };
             // Don't warn about nondeterminism, because real processes aren't expected to be deterministic.
             let stale = stale_program::describe(&node.file);
-            let caveats = Box::new(|_: &Store, _| Vec::from_iter(stale));
+            let caveats = Box::new(|_: &Store, _, _| Ok(Vec::from_iter(stale)));
             let prepared = PreparedRun::new(&options, console);
             let ended = prepared.run(&mut ctrl_c, Watchdog::default(), start, caveats).await;
             print_hint(&options.store, &options.prune());

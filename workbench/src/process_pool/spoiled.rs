@@ -3,7 +3,8 @@
 //! A run is *delayed* if the workbench or a node could not execute for some time. The run's clock stops during a delay,
 //! but the nodes' own clocks keep running. So even a correct node may time out on its peers, fail operations and send
 //! retries. Availability, liveness and performance targets then can't be judged. Safety can still be judged: to a node,
-//! a delay looks like a slow network, and a slow network never excuses a wrong result.
+//! a delay looks like a slow network, and a slow network never excuses a wrong result. A latency target can't even
+//! be met, because latencies omit the time in which the run's clock was stopped, while other nodes kept working.
 //!
 //! A *backlog* is a worse kind of delay: the workbench falls behind in delivering messages, and the run's clock keeps
 //! running. Clients time out, and values in queued messages appear to be lost, so nothing can be judged.
@@ -12,15 +13,14 @@
 //! suppose that the target is 400 ms, and that a thread waited for a processor 10% of the time. Load may then explain
 //! a latency of 440 ms, but not a latency of 500 ms.
 
-use std::io;
-
 use runner::cluster::failure;
 use runner::cluster::watchdog::Delay;
 use rustix::io::Errno;
 use world::checker::{Finding, Target, Verdict};
 use world::error::Error;
-use world::text::wrap;
 use world::workload::Results;
+
+use crate::run::cannot_judge;
 
 const STOPPED: &str = "The workbench or a node was stopped, or the machine is overloaded. That can cause timeouts and \
     retries, and distorts latencies. Run the test again when the machine is less busy.";
@@ -35,8 +35,11 @@ pub fn describe(delay: Delay, busy_waiting: Option<&str>) -> (String, &str) {
     (delayed, if delay.is_backlog { BACKLOG } else { busy_waiting.unwrap_or(STOPPED) })
 }
 
-/// Whether the delay alone may have made the run invalid.
+/// Whether the delay alone may have made the run invalid, or may have let it meet a latency target.
 pub fn may_explain(delay: Delay, results: &Results) -> bool {
+    if results.verdict == Verdict::Valid {
+        return !delay.is_backlog && results.targets.iter().any(is_latency);
+    }
     // The checker lists safety violations first. So if the first finding is about liveness, safety wasn't violated.
     let is_only_slow = matches!(
         results.workload.findings().first(),
@@ -53,15 +56,10 @@ pub fn may_explain(delay: Delay, results: &Results) -> bool {
     results.verdict == Verdict::Invalid && !is_conclusive
 }
 
-/// The error to report instead of a verdict, when `delay` may have made the run invalid.
+/// The error to report instead of a verdict, when `delay` may have caused that verdict.
 pub fn withdrawn_verdict(delay: Delay, busy_waiting: Option<&str>) -> Error {
     let (delayed, cause) = describe(delay, busy_waiting);
     cannot_judge(&format!("the {delayed}"), cause)
-}
-
-fn cannot_judge(what: &str, cause: &str) -> Error {
-    let why = format!("{what}\n\n{}", wrap("", "", cause).trim_end());
-    Error::System { doing: "judge the run".into(), source: io::Error::other(why) }
 }
 
 /// If load may have caused `outcome`, returns an error to report instead.
@@ -101,8 +99,12 @@ fn is_barely_too_slow(results: &Results, starved: f64) -> bool {
         && missed.all(|target| is_met_without_waiting(target, starved))
 }
 
+fn is_latency(target: &Target) -> bool {
+    target.name.ends_with("latency")
+}
+
 fn is_met_without_waiting(target: &Target, starved: f64) -> bool {
-    let latency = target.measured.filter(|_| target.name.ends_with("latency"));
+    let latency = target.measured.filter(|_| is_latency(target));
     latency.is_some_and(|latency| latency * (1.0 - starved) <= target.limit)
 }
 

@@ -70,6 +70,7 @@ use crate::report::story::{Interruptions, disk_notes, story_of};
 use crate::report::violation::FirstViolation;
 use crate::run::FinishedRun;
 use crate::run::rejections::Rejections;
+use crate::simulation::distortion::check_distortion;
 use crate::simulation::judge_run;
 
 /// The maximum number of runs that a search tries.
@@ -272,6 +273,9 @@ pub fn shrink(
         }
         Attempt::NoVerdict(error) => return Err(error),
     };
+    if let FailureKind::Found(_) = failure {
+        check_distortion(program, options, seed, Verdict::Invalid)?;
+    }
     let from = case.size();
     if failure == MISSED_TARGETS {
         return Ok(Shrunk { case, failure, from, runs: 1, is_cut_short: false });

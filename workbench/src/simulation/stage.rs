@@ -22,6 +22,7 @@ use crate::options::Options;
 use crate::output::panics::panics_in_activity;
 use crate::report::log_excerpt::RunLogs;
 use crate::run::rejections::Rejections;
+use crate::simulation::distortion::reject_static;
 use crate::simulation::warnings::{unnoticed_mistakes, warnings};
 use crate::simulation::{JudgedRun, judge_run};
 
@@ -117,6 +118,10 @@ fn workspace_root() -> PathBuf {
 fn simulated<H: Handler>(options: &Options, seed: u64, command: String) -> Simulated {
     let trace = PanicTrace::default();
     let program = Program::of::<H>().tracing_panics(&trace);
+    // The statics of a test program usually belong to its tests, and not to a server that is declared beside them.
+    if program.is_in_library() {
+        reject_static(&program, &command).unwrap_or_else(|error| panic!("{error}"));
+    }
     let judged = without_test_capture(|| judge_run(program.clone(), options, seed));
     print_in_test(&trace.frames());
     let judged = judged.unwrap_or_else(|error| panic!("{error}\n\nThat was `{command}`"));

@@ -16,14 +16,16 @@ use crate::output::seed_outcome::SeedOutcome;
 use crate::output::summary::panic_entry;
 use crate::run::rejections::Rejections;
 
-const THREAD: &str = "A node started a thread (std::thread or spawn_blocking). Threads run in real time, and a \
-                      simulation does not wait for them, pause them or kill them. Use node.spawn and \
-                      tokio::time::sleep.";
-const FILE: &str = "A node wrote to a file (std::fs). Files are not simulated: all nodes and runs share them, and a \
-                    kill loses no unsynced write. New files in the working directory are removed afterwards. Use \
-                    node.disk(), or node.log for a log.";
-const PROCESS_ID: &str = "A node called std::process::id. Process IDs are not simulated: all nodes share one, which a \
-                          restart does not change. Use node.id() with node.random_range or a counter on node.disk().";
+pub(super) const THREAD: &str = "\
+    A node started a thread (std::thread or spawn_blocking). Threads run in real time, and a simulation does not \
+    wait for them, pause them or kill them. Use node.spawn and tokio::time::sleep.";
+pub(super) const FILE: &str = "\
+    A node wrote to a file (std::fs). Files are not simulated: all nodes and runs share them, and a kill loses no \
+    unsynced write. New files in the working directory are removed afterwards. Use node.disk(), or node.log for a \
+    log.";
+pub(super) const PROCESS_ID: &str = "\
+    A node called std::process::id. Process IDs are not simulated: all nodes share one, which a restart does not \
+    change. Use node.id() with node.random_range or a counter on node.disk().";
 const OWN_PROCESS_ID: &str = "A node called std::process::id, so this seed gives a different run each time. Use \
                               node.random_range instead.";
 const STDERR: &str = "A task from tokio::spawn wrote to stderr. In a run without kills, pauses or clock faults, such a \
@@ -34,8 +36,9 @@ const STDOUT: &str = "A node printed to stdout, as println! does. A real node's 
                       report, or in its node-logs/ folder.";
 const STRAY_PANIC: &str = "A task from tokio::spawn panicked, and its node continued without it. A single run prints the \
                            panic. Use node.spawn, which logs it with the node's name.";
-const STRAY_TASK: &str = "A task from tokio::spawn read the wall clock. The simulation cannot tell which node such a \
-                          task belongs to, so it saw the true time. Use node.spawn.";
+pub(super) const STRAY_TASK: &str = "\
+    A task from tokio::spawn read the wall clock. The simulation cannot tell which node such a task belongs to, so \
+    it saw the true time. Use node.spawn.";
 const SERVICE: &str = "A node called a service, such as lin-kv. Services never crash and are never partitioned, so \
                        relying on one avoids the problem of consensus.";
 
@@ -65,14 +68,18 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
         Caveat::Blocked if uses(Use::File) => None,
         Caveat::OtherRun(_) if has_cause => None,
         Caveat::OtherRun(_) if shared_static().is_some() => {
-            let name = shared_static()?;
-            Some(format!(
-                "{caveat} This server has the static {name}, which all nodes and runs share."
-            ))
+            let variable = shared_static()?;
+            Some(format!("{caveat} All nodes and runs share {variable}."))
         }
         _ => Some(caveat.to_string()),
     });
     named.map(|(_, text)| text.to_owned()).chain(unexplained).collect()
+}
+
+/// Wraps the `warnings`, and omits those that an `error` has already given as its advice.
+pub(crate) fn not_in_error(warnings: &[String], error: Option<&str>) -> Vec<String> {
+    let wrapped = warnings.iter().map(|warning| world::text::wrap("", "", warning));
+    wrapped.filter(|text| !error.is_some_and(|error| error.contains(text.trim_end()))).collect()
 }
 
 /// The rows of a summary about what went wrong inside the nodes without changing the verdict. `panics` are the panics in

@@ -42,6 +42,7 @@ use crate::output::tolerated::avoidable_reply;
 use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::run::{FinishedRun, KeptJournal, check, untried_restarts};
 use crate::shrink::FailureKind;
+use crate::simulation::distortion::check_distortion;
 
 impl SeedOutcome {
     /// Adds the findings that only the nodes' logs show.
@@ -238,13 +239,18 @@ fn incomplete(values: &ValuesResults) -> usize {
 
 /// Simulates one seed and judges it.
 pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcome {
-    let options = options.for_seed(seed);
-    let judged = options.plan(seed).and_then(|plan| {
-        let settings = options.run_settings();
+    let drawn = options.for_seed(seed);
+    let judged = drawn.plan(seed).and_then(|plan| {
+        let settings = drawn.run_settings();
         let judge = move |run| {
-            SeedOutcome::of_simulation(seed, &options, run).with_logged(&logged_problems())
+            SeedOutcome::of_simulation(seed, &drawn, run).with_logged(&logged_problems())
         };
-        simulate(program.clone(), settings, plan, seed, Journal::counting(), None, judge)
+        let outcome =
+            simulate(program.clone(), settings, plan, seed, Journal::counting(), None, judge)?;
+        if let Some(verdict) = outcome.verdict {
+            check_distortion(program, options, seed, verdict)?;
+        }
+        Ok(outcome)
     });
     judged.unwrap_or_else(|error| SeedOutcome::without_verdict(seed, &error))
 }

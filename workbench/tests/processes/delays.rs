@@ -19,6 +19,7 @@ crate::tests![
     a_client_does_not_time_out_while_a_child_of_its_node_is_stopped,
     operations_that_fail_after_a_delay_leave_no_verdict,
     a_wrong_result_is_invalid_despite_a_delay,
+    a_latency_target_is_not_met_during_a_delay,
     a_backlog_of_messages_leaves_no_verdict,
     a_stopped_simulation_is_not_mistaken_for_a_node_that_blocks,
 ];
@@ -67,6 +68,22 @@ fn a_wrong_result_is_invalid_despite_a_delay() {
     write_and_read(&format!("{STOP_THE_WORKBENCH}; {WRITE_OK}"), 2)
         .run()
         .ends(1, &["The workbench was delayed by "]);
+}
+
+fn a_latency_target_is_not_met_during_a_delay() {
+    let scenario =
+        "workload = 'broadcast'\nnode-count = 1\nmax-latency = 1000\nrecovery-time = 0.1\nsteps = [
+        { at = 0, node = 'n0', op = 'broadcast' }, { at = 1.2, node = 'n0', op = 'read' }]";
+    let script = format!(
+        r#"while read -r line; do case $line in
+            *init*) reply '"type":"init_ok"';;
+            *topology*) reply '"type":"topology_ok"';;
+            *broadcast*) {STOP_THE_WORKBENCH}; reply '"type":"broadcast_ok"';;
+            *) reply '"type":"read_ok","messages":[0]';;
+        esac; done"#
+    );
+    let finished = Launcher::of_scripted_scenario(&script, scenario).run();
+    finished.fails(255, &["could not judge the run: the workbench was delayed by "]);
 }
 
 /// The backlog comes from a log that nobody reads for a while.

@@ -22,6 +22,7 @@ crate::tests![
     a_kill_clears_a_static_even_if_no_reply_shows_it,
     nodes_do_not_share_a_static,
     a_sweep_finds_a_shared_static_that_init_resets,
+    a_run_that_fails_only_with_a_shared_static_has_no_verdict,
     nodes_do_not_share_a_static_in_a_custom_workload,
     a_correct_server_with_a_static_is_valid_and_deterministic,
     the_standard_library_is_simulated_in_a_nodes_process,
@@ -40,6 +41,7 @@ crate::tests![
 ];
 
 static COUNT: AtomicU64 = AtomicU64::new(0);
+static OWNER: common::Mutex<String> = common::Mutex::new(String::new());
 
 /// Runs as the simulation of [`Counts`].
 pub fn simulate() -> ExitCode {
@@ -55,6 +57,7 @@ pub fn simulate_tickets() -> ExitCode {
 struct Counts {
     node: Node,
     way: String,
+    requests: AtomicU64,
 }
 
 impl Handler for Counts {
@@ -67,18 +70,20 @@ impl Handler for Counts {
         match way.as_str() {
             "saved" => COUNT.store(node.disk().load().unwrap().unwrap_or(0), Ordering::Relaxed),
             "reset" => COUNT.store(0, Ordering::Relaxed),
+            "owner" => *OWNER.lock() = node.id().to_string(),
             "ticking" => drop(tokio::spawn(tick(node.clone()))),
             "busy" => drop(tokio::spawn(work_on_a_timer())),
             "rotation" => drop(fs::write("backup", "0")),
             _ => {}
         }
-        Counts { node, way }
+        Counts { node, way, requests: AtomicU64::new(0) }
     }
 
     async fn handle(&self, _request: Value) -> Result<Value> {
         let (name, count) = (self.node.id(), COUNT.fetch_add(1, Ordering::Relaxed));
         let id = match self.way.as_str() {
             "tickets" => return Ok(json!({"type": "take_ok", "ticket": count + 1})),
+            "owner" => json!([*OWNER.lock(), self.requests.fetch_add(1, Ordering::Relaxed)]),
             "hashed" => json!([name, StdRng::seed_from_u64(count).random::<u64>()]),
             "saved" => self.node.disk().save(&(count + 1)).map(|()| json!([name, count]))?,
             "saved in a thread" => {
@@ -183,6 +188,16 @@ fn a_sweep_finds_a_shared_static_that_init_resets() {
         assert!(finished.stdout.contains(words), "{}", finished.stdout);
     }
     assert!(finished.stderr.contains("share the static COUNT"), "{}", finished.stderr);
+}
+
+/// Each node keeps its name in a static, which is correct for real nodes.
+fn a_run_that_fails_only_with_a_shared_static_has_no_verdict() {
+    for command in ["test", "sweep --seeds 2", "shrink"] {
+        let arguments = format!("{command} -w unique-ids --node-count 2 --time-limit 2 --seed 1");
+        counting("owner", &arguments)
+            .run()
+            .fails(255, &["not when each node had a process of its own"]);
+    }
 }
 
 /// Real nodes both issue ticket 1. Nodes that share the counter would hide this bug.

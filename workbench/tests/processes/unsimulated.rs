@@ -23,11 +23,14 @@ crate::tests![
     every_command_says_where_to_debug_a_runaway,
     the_standard_library_causes_no_warning_in_any_command,
     #[cfg(target_os = "linux")]
-    a_failing_verdict_names_only_the_unsimulated_facility_that_was_used,
+    an_unsimulated_facility_is_named_and_withdraws_the_failure_that_it_may_cause,
     #[cfg(target_os = "linux")]
     files_that_nodes_create_are_removed_and_existing_files_are_kept,
     #[cfg(target_os = "linux")]
     a_renamed_folder_is_removed_unless_it_contains_an_existing_file,
+    #[cfg(target_os = "linux")]
+    a_harmless_thread_costs_no_pass,
+    a_clock_fault_that_misses_a_task_leaves_no_verdict,
     what_a_node_writes_to_stderr_reaches_its_log,
     a_sweep_counts_the_panics_of_tasks_from_tokio_spawn,
     tokio_spawn_is_blamed_only_for_the_panics_of_its_tasks,
@@ -45,6 +48,7 @@ pub fn simulate() -> ExitCode {
 struct UsesSystem {
     what: String,
     node: Node,
+    started: tokio::time::Instant,
 }
 
 struct LogsWhenDropped;
@@ -71,7 +75,7 @@ impl Handler for UsesSystem {
 
     fn init(node: Node) -> UsesSystem {
         let what = std::env::var(RUN_AS_SIMULATION).expect("a name").replace("uses:", "");
-        UsesSystem { what, node }
+        UsesSystem { what, node, started: tokio::time::Instant::now() }
     }
 
     async fn handle(&self, request: Value) -> Result<Value> {
@@ -86,6 +90,15 @@ impl Handler for UsesSystem {
                 }
             }
             "thread" => thread::spawn(|| ()).join().expect("a thread"),
+            "harmless-thread" => {
+                thread::spawn(|| ()).join().expect("a thread");
+                id = id_from_the_standard_library();
+            }
+            // The trial that looks for such tasks ends before this one starts.
+            "late-clock" if self.started.elapsed() > Duration::from_secs(9) => {
+                id = tokio::spawn(async { id_from_the_standard_library() }).await.expect("a task");
+            }
+            "late-clock" => {}
             "pid" => id = json!(std::process::id()),
             "stderr" => eprintln!("debugging"),
             "stray-stderr" => tokio::spawn(async { eprintln!("debugging") }).await.expect("a task"),
@@ -180,7 +193,7 @@ fn the_standard_library_causes_no_warning_in_any_command() {
 }
 
 #[cfg(target_os = "linux")]
-fn a_failing_verdict_names_only_the_unsimulated_facility_that_was_used() {
+fn an_unsimulated_facility_is_named_and_withdraws_the_failure_that_it_may_cause() {
     if runner::system::skip_without_interception() {
         return;
     }
@@ -191,16 +204,33 @@ fn a_failing_verdict_names_only_the_unsimulated_facility_that_was_used() {
         ("stray-stderr", "wrote to stderr"),
     ];
     for (what, name) in names {
-        for command in ["test", "sweep --seeds 2"] {
+        for command in ["test", "sweep --seeds 2", "shrink"] {
             let finished = using(what, &format!("{command} {IDS}")).run();
             let output = output(&finished);
-            assert_eq!(finished.code, Some(1), "{output}");
+            let is_distorted = matches!(what, "thread" | "files");
+            assert_eq!(finished.code, Some(if is_distorted { 255 } else { 1 }), "{output}");
             let named =
                 names.map(|(_, name)| name).into_iter().filter(|name| output.contains(name));
             assert_eq!(named.collect::<Vec<_>>(), [name], "{output}");
-            assert!(output.rfind("duplicate") < output.find(name), "it comes last: {output}");
         }
     }
+}
+
+#[cfg(target_os = "linux")]
+fn a_harmless_thread_costs_no_pass() {
+    if runner::system::skip_without_interception() {
+        return;
+    }
+    using("harmless-thread", &format!("test {IDS}")).run().ends(0, &["started a thread"]);
+}
+
+fn a_clock_fault_that_misses_a_task_leaves_no_verdict() {
+    if runner::system::skip_without_interception() {
+        return;
+    }
+    let scenario = "workload = 'unique-ids'\nnode-count = 1\ntime-limit = 11\nsteps = [
+        { at = 0, clock = 'n0', offset = 1 }, { at = 10, node = 'n0', op = 'generate' }]";
+    scenario_of("uses:late-clock", scenario, true).run().fails(255, &["escaped its node's clock"]);
 }
 
 #[cfg(target_os = "linux")]

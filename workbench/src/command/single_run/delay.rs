@@ -5,13 +5,12 @@ use runner::cluster::watchdog::Delay;
 use world::checker::Verdict;
 use world::error::Error;
 
-use crate::output::run_info::RunOutcome;
 use crate::process_pool::spoiled::{describe, may_explain, withdrawn_verdict};
 use crate::run::FinishedRun;
 
 /// Adds a warning to the run's verdict if the delay may have affected the results.
 ///
-/// If the run is invalid and the delay could be the only cause, removes the verdict and returns an error instead.
+/// Fails if the delay could be the only cause of the verdict.
 pub fn account_for(
     delay: Delay,
     busy_waiting: Option<&str>,
@@ -19,9 +18,7 @@ pub fn account_for(
 ) -> Result<(), Error> {
     let Some(results) = &run.results else { return Ok(()) };
     if may_explain(delay, results) {
-        let error = withdrawn_verdict(delay, busy_waiting);
-        (run.results, run.info.outcome) = (None, RunOutcome::NoVerdict(error.to_string()));
-        return Err(error);
+        return Err(withdrawn_verdict(delay, busy_waiting));
     }
     if results.verdict != Verdict::Valid || !results.targets.is_empty() {
         let (delayed, cause) = describe(delay, busy_waiting);

@@ -44,8 +44,9 @@ use crate::shrink::FailureKind;
 use crate::simulation::warnings::{advice_for_stall, remark_on_service_call};
 use crate::store::Store;
 
-/// A function that takes a run's store and seed, and returns warnings that the verdict may be misleading.
-pub type FindCaveats = Box<dyn FnOnce(&Store, u64) -> Vec<String> + Send>;
+/// A function that takes a run's store, seed and verdict, and returns warnings that the verdict may be misleading. It
+/// fails if the verdict must be withdrawn.
+pub type FindCaveats = Box<dyn FnOnce(&Store, u64, Verdict) -> Result<Vec<String>, Error> + Send>;
 
 pub(crate) struct RunExit {
     pub status: u8,
@@ -53,6 +54,8 @@ pub(crate) struct RunExit {
     is_shrinkable: bool,
     /// The error, if the run has stalled or run away.
     stall: Option<String>,
+    /// Why the run has no verdict.
+    pub error: Option<String>,
 }
 
 impl RunExit {
@@ -62,6 +65,7 @@ impl RunExit {
             status: no_verdict(error, seed),
             is_shrinkable: false,
             stall: matches!(error, Error::Stalled { .. }).then(|| error.to_string()),
+            error: Some(error.to_string()),
         }
     }
 
@@ -102,6 +106,7 @@ impl RunExit {
             status: verdict.exit_status(),
             is_shrinkable: verdict == Verdict::Invalid && !misses_targets && !is_excused,
             stall: None,
+            error: None,
         }
     }
 }
@@ -247,7 +252,7 @@ impl EndedRun {
         mut outcome: Result<(), Error>,
         caveats: FindCaveats,
     ) -> Result<RunExit, Error> {
-        let EndedRun { options, seed, store, console, watchdog } = self;
+        let EndedRun { options, seed, store, console, .. } = self;
         // After a system error, don't mark the journal as complete, because a write to it may have failed.
         if !matches!(outcome, Err(Error::System { .. })) {
             store.complete("journal.jsonl")?;
@@ -257,17 +262,17 @@ impl EndedRun {
             let error = outcome.as_ref().err();
             FinishedRun::new(options, *seed, recording, error, KeptJournal::Stored(store))
         });
-        if outcome.is_ok()
-            && let Some(delay) = watchdog.delay()
-        {
-            outcome = account_for(delay, watchdog.busy_waiting().as_deref(), &mut run);
+        if let Some(verdict) = run.results.as_ref().map(|results| results.verdict) {
+            outcome = self.add_caveats(&mut run, verdict, caveats);
+            if let Err(error) = &outcome {
+                run.withdraw_verdict(error);
+            }
         }
         run.info.panics = console.patiently("reading the logs", || panics(store, &options.nodes));
         if let Err(error) = outcome {
-            return self.concludeout_verdict(&run, &error);
+            return self.conclude_without_verdict(&run, &error);
         }
 
-        self.add_caveats(&mut run, caveats);
         // The command that has shrunk a run has also printed its story.
         let story = if options.reproduced_by.is_some() { store_story(&run, store)? } else { None };
         let story = story.unwrap_or_default();
@@ -294,9 +299,17 @@ impl EndedRun {
         }
     }
 
-    /// Adds the warnings that the verdict may be misleading.
-    fn add_caveats(&self, run: &mut FinishedRun, caveats: FindCaveats) {
-        run.info.caveats.extend(caveats(&self.store, self.seed));
+    /// Adds the warnings that the verdict may be misleading. Fails if the run is too distorted to have a verdict.
+    fn add_caveats(
+        &self,
+        run: &mut FinishedRun,
+        verdict: Verdict,
+        caveats: FindCaveats,
+    ) -> Result<(), Error> {
+        if let Some(delay) = self.watchdog.delay() {
+            account_for(delay, self.watchdog.busy_waiting().as_deref(), run)?;
+        }
+        run.info.caveats.extend(caveats(&self.store, self.seed, verdict)?);
         // In `watch`, the run is one of a sweep, which warns if none of its runs tests a restart.
         if self.options.scenario.is_none() && !updates::are_requested() {
             let untried = untried_restarts(run, &self.options);
@@ -309,9 +322,10 @@ impl EndedRun {
         if self.watchdog.has_called_service() {
             run.info.caveats.extend(remark_on_service_call(&self.options));
         }
+        Ok(())
     }
 
-    fn concludeout_verdict(&self, run: &FinishedRun, error: &Error) -> Result<RunExit, Error> {
+    fn conclude_without_verdict(&self, run: &FinishedRun, error: &Error) -> Result<RunExit, Error> {
         let EndedRun { options, seed, store, console, .. } = self;
         conclude(run, "", store, console)?;
         print_what_is_left(store, error, options, console);

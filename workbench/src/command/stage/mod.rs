@@ -18,7 +18,6 @@ use runner::system::remove_created_files;
 use runner::virtual_time::in_virtual_time_with_seed;
 use world::checker::Verdict;
 use world::error::Error;
-use world::text::wrap;
 
 use self::debug::DebugArguments;
 use self::shrink::{ShrinkArguments, ShrinkEnd};
@@ -35,7 +34,8 @@ use super::sweep::SweepArguments;
 use crate::options::Options;
 use crate::simulation::caveat::compare;
 use crate::simulation::check_server;
-use crate::simulation::warnings::{clock_hint, real_clock_hint, warnings};
+use crate::simulation::distortion::check_distortion;
+use crate::simulation::warnings::{clock_hint, not_in_error, real_clock_hint, warnings};
 use crate::store::Store;
 use crate::store::size::print_hint;
 
@@ -131,7 +131,7 @@ fn test(program: Program, mut options: Options, terminal: Terminal) -> Result<u8
     drop(status);
     let ended = ended.unwrap_or_else(|error| RunExit::without_verdict(&error, seed));
 
-    for paragraph in advice(&program, &options, ended.status) {
+    for paragraph in advice(&program, &options, &ended) {
         print_stderr(&format!("\n{}", paragraph.trim_end()));
     }
     ended.suggest_shrinking(&options, seed);
@@ -155,18 +155,20 @@ fn hosted_program(program: &Program, options: &Options, seed: u64) -> Result<Pro
     Ok(hosting.program)
 }
 
-/// After the run, simulates its seed again, and warns if the two journals differ.
+/// After the run, checks that its verdict can be believed. Then simulates its seed again, and warns if the two journals
+/// differ.
 fn determinism_check(program: Program, options: Options) -> FindCaveats {
-    Box::new(move |store: &Store, seed| {
+    Box::new(move |store: &Store, seed, verdict| {
         // Discard the servers' output, which was already printed once.
         let _stdout = OwnStdout::take();
+        check_distortion(&program, &options, seed, verdict)?;
         let compared =
             store.read("journal.jsonl", |journal| Ok(compare(&program, &options, seed, journal)));
         let caveats = match compared {
             Ok(Ok(caveats)) => caveats,
             Ok(Err(_)) | Err(_) => vec![],
         };
-        warnings(&program, &caveats)
+        Ok(warnings(&program, &caveats))
     })
 }
 
@@ -202,12 +204,12 @@ impl Simulation {
     }
 }
 
-/// The paragraphs that follow the summary of a run with this exit `status`.
-fn advice(program: &Program, options: &Options, status: u8) -> Vec<String> {
-    match Verdict::of_exit_status(status) {
+/// The paragraphs that follow the summary of a run.
+fn advice(program: &Program, options: &Options, ended: &RunExit) -> Vec<String> {
+    match Verdict::of_exit_status(ended.status) {
         Some(Verdict::Valid) => clock_hint(program, options).into_iter().collect(),
         Some(_) => real_clock_hint().into_iter().collect(),
         // Warnings normally appear in the summary, but a run without a verdict has no summary.
-        None => warnings(program, &[]).iter().map(|warning| wrap("", "", warning)).collect(),
+        None => not_in_error(&warnings(program, &[]), ended.error.as_deref()),
     }
 }

@@ -33,7 +33,7 @@ use crate::report::sweep::{EXAMPLE, render_sweep};
 use crate::simulation::caveat::{Caveat, caveats};
 use crate::simulation::check_server;
 use crate::simulation::warnings::{
-    clock_hint, real_clock_hint, remark_on_service_call, runaway_advice, warnings,
+    clock_hint, not_in_error, real_clock_hint, remark_on_service_call, runaway_advice, warnings,
 };
 use crate::store::Store;
 use crate::store::size::print_hint;
@@ -146,7 +146,8 @@ pub(super) fn sweep(
     stdout.print(&paths.to_string())?;
     update_index(&options.store);
     if let Nodes::Simulated(program) = nodes {
-        let advice = advice(program, options, &tally, &mut interrupt);
+        let shown = example.failure.as_ref().and_then(|failure| failure.error.as_deref());
+        let advice = advice(program, options, &tally, shown, &mut interrupt);
         advice.iter().for_each(|advice| print_stderr(advice.trim_end()));
         prepare_debugging(options, &tally, &store);
     }
@@ -208,10 +209,12 @@ fn check_nodes(
 }
 
 /// The paragraphs that follow the summary of a simulated sweep, such as a warning that the server isn't deterministic.
+/// They don't repeat the advice in the error that the sweep has `shown`.
 fn advice(
     program: &Program,
     options: &Options,
     tally: &Tally,
+    shown: Option<&str>,
     interrupt: &mut Interrupt,
 ) -> Vec<String> {
     // Warn if runs aren't deterministic, because their verdicts then mean little.
@@ -225,7 +228,7 @@ fn advice(
             check_determinism(program, options, seed, interrupt)
         }
     };
-    let warnings = warnings(program, &caveats).into_iter().map(|warning| wrap("", "", &warning));
+    let warnings = not_in_error(&warnings(program, &caveats), shown).into_iter();
     let hint = if tally.counts().1 == 0 { clock_hint(program, options) } else { real_clock_hint() };
     warnings.chain(hint).collect()
 }

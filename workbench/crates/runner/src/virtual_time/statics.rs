@@ -70,10 +70,10 @@ pub fn hosting_for_seed(
     if !usual.program.has_processes
         && settings.nodes.count() > 1
         && let Some(isolated) = program.in_processes()
-        && let Some(name) = program.server.as_ref().and_then(|server| server.own_static())
+        && let Some(variable) = program.own_static()
     {
         let note = paragraph(&format!(
-            "Simulated nodes share the static {name}, but real nodes don't. To test whether that matters, seeds that \
+            "Simulated nodes share {variable}, but real nodes don't. To test whether that matters, seeds that \
              are multiples of {ISOLATED_SEEDS} use separate processes, which is far slower. To avoid that, keep the \
              state in fields of your server."
         ));
@@ -89,10 +89,10 @@ pub fn hosting_for_seed(
 /// That test can't send a custom workload's requests, so for a custom workload we assume a leak.
 fn why_processes(program: &Program, settings: &RunSettings, plan: &Plan) -> Option<String> {
     match (program.server.as_ref()?.own_static(), plan.has_kills()) {
-        (Some(name), true) => Some(format!("A kill has to clear the static {name}.")),
-        (Some(name), false) => {
+        (Some(variable), true) => Some(format!("A kill has to clear {variable}.")),
+        (Some(variable), false) => {
             let may_leak = plan.custom_workload.is_some() || evidence(program, settings).is_some();
-            may_leak.then(|| format!("Nodes must not share a static, such as {name}."))
+            may_leak.then(|| format!("Nodes must not share {variable}."))
         }
         (None, true) => evidence(program, settings)
             .map(|_| "A kill has to clear state that is not in the server's fields.".into()),

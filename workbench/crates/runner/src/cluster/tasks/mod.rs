@@ -6,6 +6,7 @@ mod event_queue;
 mod inbox;
 mod incarnation;
 mod inspector;
+mod local_crates;
 mod node_log;
 mod node_runtime;
 #[cfg_attr(not(unix), path = "own_process_fallback.rs")]
@@ -47,6 +48,7 @@ use self::node_log::NodeLog;
 use self::ports::Wiring;
 pub use self::program::Program;
 use self::recorder::Recorder;
+pub use self::server_type::Static;
 use super::{Backlogged, NodeEvent, RESTARTED, max_messages_at_once};
 use crate::cluster::disk_usage::DiskUsage;
 use crate::cluster::watchdog::Watchdog;

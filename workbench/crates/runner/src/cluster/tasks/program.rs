@@ -13,7 +13,7 @@ use super::inbox::{self, Inbox};
 use super::incarnation::{Incarnation, NodeFuture, Outbox, StartNode};
 use super::inspector::Inspection;
 use super::ports::Wiring;
-use super::server_type::ServerType;
+use super::server_type::{ServerType, Static};
 use super::{own_process, own_runtime};
 use crate::console::print_stderr;
 use crate::system::{self, PanicTrace, Use, Uses};
@@ -161,9 +161,32 @@ impl Program {
         self.uses.contains(used)
     }
 
-    /// The name of a `static` in the server's crate whose value can change, if there is one.
-    pub fn own_static(&self) -> Option<&str> {
+    /// A `static` whose value can change, in the server's crate or in one of its path dependencies.
+    pub fn own_static(&self) -> Option<&Static> {
         self.server.as_ref()?.own_static()
+    }
+
+    /// Whether the server is declared in a package's library, as opposed to a test or an example.
+    pub fn is_in_library(&self) -> bool {
+        self.server.as_ref().is_some_and(|server| server.is_in_library())
+    }
+
+    /// Whether this executable can run each node in a separate process.
+    pub fn can_isolate(&self) -> bool {
+        self.is_main
+    }
+
+    /// Whether the server is known to fail even if each node has a separate process. `fails` repeats a failing run with
+    /// such a copy of this program. That is slow, so it is called only until it has returned true for this server.
+    pub fn fails_in_isolation(&self, fails: impl FnOnce(Program) -> bool) -> bool {
+        let (Some(server), Some(isolated)) = (&self.server, self.in_processes()) else {
+            return false;
+        };
+        // The warnings are about the original run, so the repeat must not add to its uses.
+        let isolated = Program { uses: Uses::default(), ..isolated };
+        let has_failed = server.fails_in_isolation.load(Ordering::Relaxed) || fails(isolated);
+        server.fails_in_isolation.fetch_or(has_failed, Ordering::Relaxed);
+        has_failed
     }
 
     /// A copy that measures the cost of running nodes in separate processes. It adds one to `turns` each time the

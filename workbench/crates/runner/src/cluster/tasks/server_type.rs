@@ -3,12 +3,33 @@
 
 use std::any::{TypeId, type_name};
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard};
+use std::{env, fmt};
 
 use common::Mutex;
 
+use super::local_crates::local_crates;
 use super::symbols::changeable_static;
 use crate::system::Uses;
+
+/// A mutable `static` or `thread_local!` that a server's nodes may use.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Static {
+    /// The variable's name.
+    Named(String),
+    /// The program has no symbols, so we must assume that it has such a variable.
+    Unknown,
+}
+
+impl fmt::Display for Static {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Static::Named(name) => write!(f, "the static {name}"),
+            Static::Unknown => f.write_str("any static that this stripped program may have"),
+        }
+    }
+}
 
 #[derive(Default)]
 pub struct ServerType {
@@ -16,7 +37,10 @@ pub struct ServerType {
     of_crate: &'static str,
     /// The operating system features that nodes of this type have used in any run.
     pub uses: Uses,
-    own_static: OnceLock<Option<String>>,
+    own_static: OnceLock<Option<Static>>,
+    library_crates: OnceLock<Vec<String>>,
+    /// Whether a run has failed although its nodes shared no static.
+    pub fails_in_isolation: AtomicBool,
     /// Each run holds the read lock. The state leak test takes the write lock, so that no run disturbs the test.
     in_use: RwLock<()>,
     /// The cached results of the state leak test. The key is (workload name, whether nodes ran as processes).
@@ -38,9 +62,27 @@ impl ServerType {
         ALL.lock().entry(id).or_insert_with(new).clone()
     }
 
-    /// The name of a mutable static in the server's crate, if there is one.
-    pub fn own_static(&self) -> Option<&str> {
-        self.own_static.get_or_init(|| changeable_static(self.of_crate)).as_deref()
+    /// A mutable static in the server's crate or in one of its path dependencies, if there is one.
+    pub fn own_static(&self) -> Option<&Static> {
+        let find = || {
+            let mut crates = vec![self.of_crate.to_owned()];
+            if self.is_in_library() {
+                crates.extend_from_slice(self.library_crates());
+            } else if let Ok(package) = env::var("CARGO_PKG_NAME") {
+                crates.extend(local_crates(&package));
+            }
+            changeable_static(&crates)
+        };
+        self.own_static.get_or_init(find).as_ref()
+    }
+
+    /// Whether the server is declared in a package's library, as opposed to a test or an example.
+    pub fn is_in_library(&self) -> bool {
+        !self.library_crates().is_empty()
+    }
+
+    fn library_crates(&self) -> &[String] {
+        self.library_crates.get_or_init(|| local_crates(self.of_crate))
     }
 
     /// Marks a run as in progress. The state leak test waits until the returned guard is dropped.

@@ -1,18 +1,40 @@
-//! Finds a crate's statics in the running program's symbol table.
+//! Finds statics in the running program's symbol table.
 
 use std::fs::File;
 
 use object::{Object, ObjectSection, ObjectSymbol, ReadCache, SectionKind};
 use rustc_demangle::demangle;
 
+use super::server_type::Static;
 use crate::cluster::processes::reaper::this_program;
 
 /// Statics declared by `tracing` macros. We ignore them, because they only cache whether a log call is enabled.
 const CALLSITES: [&str; 2] = ["__CALLSITE", "CALLSITE"];
 
-/// The name of a mutable `static` or `thread_local!` in the crate `of_crate`. Returns `None` if the crate has no such
-/// variable, or if the program has been stripped.
-pub fn changeable_static(of_crate: &str) -> Option<String> {
+/// The modules in which `common` has statics of its own. They hold no state of a node.
+const RUNTIME: [&str; 2] = ["common::runtime::", "common::view::"];
+
+/// A mutable `static` or `thread_local!` in the first of these `crates` that has one.
+pub fn changeable_static(crates: &[String]) -> Option<Static> {
+    let variables = variables().unwrap_or_default();
+    // The standard library has statics in every program.
+    if !variables.iter().any(|path| path.starts_with("std::")) {
+        return Some(Static::Unknown);
+    }
+    crates.iter().find_map(|of_crate| first_in(&variables, of_crate)).map(Static::Named)
+}
+
+fn first_in(variables: &[String], of_crate: &str) -> Option<String> {
+    let prefix = format!("{of_crate}::");
+    // A static inside a trait method has a path such as `<stage::Server as common::Handler>::init::COUNT`.
+    let paths = variables.iter().map(|path| path.trim_start_matches('<'));
+    let is_runtime = |path: &str| RUNTIME.iter().any(|module| path.starts_with(module));
+    let own = paths.filter(|path| path.starts_with(&prefix) && !is_runtime(path));
+    own.map(name).filter(|name| !CALLSITES.contains(name)).min().map(str::to_owned)
+}
+
+/// The paths of all variables that this program can write to.
+fn variables() -> Option<Vec<String>> {
     let file = ReadCache::new(File::open(this_program().ok()?).ok()?);
     let program = object::File::parse(&file).ok()?;
     let writable: Vec<_> =
@@ -21,10 +43,7 @@ pub fn changeable_static(of_crate: &str) -> Option<String> {
         .symbols()
         .filter(|symbol| symbol.section_index().is_some_and(|index| writable.contains(&index)));
     let paths = variables.filter_map(|symbol| Some(format!("{:#}", demangle(symbol.name().ok()?))));
-    // A static inside a trait method has a path such as `<stage::Server as common::Handler>::init::COUNT`.
-    let prefix = format!("{of_crate}::");
-    let own = paths.filter(|path| path.trim_start_matches('<').starts_with(&prefix));
-    own.map(|path| name(&path).to_owned()).filter(|name| !CALLSITES.contains(&name.as_str())).min()
+    Some(paths.collect())
 }
 
 /// The variable's name: the last upper-case segment of `path`, as in `stage::KV::next::COUNT`.
@@ -53,9 +72,10 @@ mod tests {
         static A_CONSTANT: [&str; 2] = ["first", "in the alphabet"];
         static B_COUNT: common::Mutex<u64> = common::Mutex::new(0);
         std::hint::black_box((&A_CONSTANT, &B_COUNT));
-        assert!(changeable_static("tokio").is_some());
-        assert_eq!(changeable_static("toki"), None);
-        assert_eq!(changeable_static(env!("CARGO_CRATE_NAME")).as_deref(), Some("B_COUNT"));
+        let found = |of_crate: &str| changeable_static(&["common".into(), of_crate.into()]);
+        assert!(found("tokio").is_some());
+        assert_eq!(found("toki"), None);
+        assert_eq!(found(env!("CARGO_CRATE_NAME")), Some(Static::Named("B_COUNT".into())));
     }
 
     #[test]

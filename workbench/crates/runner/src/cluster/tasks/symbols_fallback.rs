@@ -1,5 +1,7 @@
 //! Replaces `symbols` on a platform where a program can't read its own symbol table.
 
-pub fn changeable_static(_of_crate: &str) -> Option<String> {
+use super::server_type::Static;
+
+pub fn changeable_static(_crates: &[String]) -> Option<Static> {
     None
 }
