@@ -5,12 +5,13 @@ use std::path::PathBuf;
 use std::{env, fs};
 
 /// The packages that test a server. A lock file lists them among its dependencies, but no node uses their statics.
-const TOOLS: [&str; 7] = [
+const TOOLS: [&str; 8] = [
     "workbench",
     "workbench_intercept",
     "workbench_make",
     "workbench_runner",
     "workbench_world",
+    "book_check",
     "book_rules",
     "known_bad",
 ];
