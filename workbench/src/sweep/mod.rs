@@ -36,13 +36,14 @@ use crate::output::run_info::RunInfo;
 pub use crate::output::seed_outcome::SeedOutcome;
 use crate::output::seed_outcome::{
     CLOSED_CLIENT, DIRECTED_RACE, FEW_OPERATIONS, NOTHING_TO_JUDGE, OVERLOAD, PANICS,
-    PartitionOutcome, SERDE_ERRORS, UNMEASURED_KEY_SHARE, UNREADABLE_REPLIES, UNTRIED_RESTARTS,
-    VACUOUS_SCENARIO,
+    PartitionOutcome, SERDE_ERRORS, UNCONFIRMED, UNMEASURED_KEY_SHARE, UNREADABLE_REPLIES,
+    UNTRIED_RESTARTS, VACUOUS_SCENARIO,
 };
 use crate::output::tolerated::avoidable_reply;
 use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::run::{FinishedRun, KeptJournal, check, untried_restarts};
 use crate::shrink::FailureKind;
+use crate::simulation::distortion::check_distortion;
 
 impl SeedOutcome {
     /// Adds the findings that only the nodes' logs show.
@@ -70,6 +71,11 @@ impl SeedOutcome {
     fn of_processes(seed: u64, run: &ProcessRun) -> SeedOutcome {
         match &run.outcome {
             Ok(results) => SeedOutcome::of(seed, &run.options, &run.recording, results),
+            Err(error) if run.is_unconfirmed => SeedOutcome {
+                verdict: Some(Verdict::Unknown),
+                failure: Some(UNCONFIRMED.into()),
+                ..SeedOutcome::without_verdict(seed, error)
+            },
             Err(error) if run.is_spoiled => SeedOutcome {
                 verdict: Some(Verdict::Unknown),
                 failure: Some(OVERLOAD.into()),
@@ -237,13 +243,18 @@ fn incomplete(values: &ValuesResults) -> usize {
 
 /// Simulates one seed and judges it.
 pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcome {
-    let options = options.for_seed(seed);
-    let judged = options.plan(seed).and_then(|plan| {
-        let settings = options.run_settings();
+    let drawn = options.for_seed(seed);
+    let judged = drawn.plan(seed).and_then(|plan| {
+        let settings = drawn.run_settings();
         let judge = move |run| {
-            SeedOutcome::of_simulation(seed, &options, run).with_logged(&logged_problems())
+            SeedOutcome::of_simulation(seed, &drawn, run).with_logged(&logged_problems())
         };
-        simulate(program.clone(), settings, plan, seed, Journal::counting(), None, judge)
+        let outcome =
+            simulate(program.clone(), settings, plan, seed, Journal::counting(), None, judge)?;
+        if let Some(verdict) = outcome.verdict {
+            check_distortion(program, options, seed, verdict)?;
+        }
+        Ok(outcome)
     });
     judged.unwrap_or_else(|error| SeedOutcome::without_verdict(seed, &error))
 }
