@@ -48,7 +48,7 @@ impl DiskStorage {
         let saved = node.disk().load().expect("a disk that works");
         let mut persistent: Persistent = saved.unwrap_or_default();
         persistent.incarnation += 1;
-        node.disk().save(&persistent).expect("a disk that works");
+        node.disk().save_or_exit(&persistent);
         DiskStorage { node, persistent }
     }
 
@@ -62,7 +62,7 @@ impl Storage<Command> for DiskStorage {
     fn write_atomically(&mut self, changes: Vec<StorageOp<Command>>) -> StorageResult<()> {
         let mut changed = self.persistent.clone();
         changes.into_iter().try_for_each(|change| changed.apply(change))?;
-        self.node.disk().save(&changed)?;
+        self.node.disk().save_or_exit(&changed);
         self.persistent = changed;
         Ok(())
     }
