@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use runner::cluster::program::NodeCommand;
 use tokio::process::Command;
+use workbench_make::files;
 use workbench_make::shell::quoted;
 use world::error::Error;
 use world::text::joined;
@@ -60,7 +61,8 @@ impl WatchSubject {
     /// Returns the command that runs the copy.
     pub fn keep_scenario(&self, scenario: &Path, flags: &[String]) -> Result<String, Error> {
         let kept = self.kept_scenario();
-        fs::copy(scenario, &kept).map_err(Error::path("write", &kept))?;
+        let text = fs::read(scenario).map_err(Error::path("read", scenario))?;
+        files::replace(&kept, text).map_err(Error::path("write", &kept))?;
         let kept = kept.to_string_lossy();
         let make =
             parse(flags).and_then(|options| make_scenario_command(&kept, &options, self.node()));

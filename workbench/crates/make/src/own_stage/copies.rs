@@ -72,7 +72,7 @@ fn replace_broken_links(copy: &Path, original: &Path) -> Result<(), MakeError> {
         let source = original.join(entry.file_name());
         if !path.exists() && source.is_file() {
             fs::remove_file(&path)
-                .and_then(|()| fs::copy(source, &path))
+                .and_then(|()| crate::files::replace(&path, fs::read(source)?))
                 .map_err(MakeError::path("replace", &path))?;
         } else if path.is_dir() && !path.is_symlink() {
             replace_broken_links(&path, &source)?;

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::error::MakeError;
+use crate::files;
 
 /// Renames the crate `old` at the start of Rust paths. Renaming `echo` changes `echo::Server`, but not `a::echo::X`.
 pub(crate) fn rename(source: &str, old: &str, new: &str) -> String {
@@ -33,10 +34,7 @@ pub(super) fn read_code(path: &Path) -> Result<String, MakeError> {
 }
 
 pub(super) fn write(path: &Path, text: &str) -> Result<(), MakeError> {
-    let folder = path.parent().unwrap_or(Path::new(""));
-    fs::create_dir_all(folder)
-        .and_then(|()| fs::write(path, text))
-        .map_err(MakeError::path("write", path))
+    files::replace(path, text).map_err(MakeError::path("write", path))
 }
 
 #[cfg(test)]

@@ -102,7 +102,7 @@ pub(crate) fn remove_targets(root: &Path, stage: &str) -> Result<(), MakeError> 
     if kept == text {
         return Ok(());
     }
-    fs::write(&path, kept).map_err(MakeError::path("write", &path))
+    crate::files::replace(&path, kept).map_err(MakeError::path("write", &path))
 }
 
 fn read_text(path: &Path) -> Result<String, MakeError> {

@@ -93,7 +93,7 @@ pub fn set_challenge(root: &Path, stage: &str, challenge: &str) -> Result<bool, 
     let path = root.join(StageCrate::find(root, stage).manifest());
     let text = fs::read_to_string(&path).map_err(MakeError::path("read", &path))?;
     let Some(text) = with_challenge(&text, challenge) else { return Ok(false) };
-    fs::write(&path, text).map_err(MakeError::path("write", &path))?;
+    crate::files::replace(&path, text).map_err(MakeError::path("write", &path))?;
     Ok(true)
 }
 

@@ -1,10 +1,10 @@
 //! Stores experiments: runs that the user has built by hand in the lab page. Each is a scenario file in the stage's
 //! `experiments` folder.
 
-use std::fs::{self, File};
-use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::fs;
+use std::path::PathBuf;
 
+use workbench_make::files;
 use workbench_make::own_stage::{crate_name, workload_code};
 use workbench_make::workspace::StageCrate;
 use world::error::Error;
@@ -68,9 +68,7 @@ impl ExperimentStore {
             return Err(Error::Asked(format!("{taken} already exists: choose another name")));
         }
         for (path, text) in files {
-            fs::create_dir_all(path.parent().unwrap_or(Path::new("")))
-                .and_then(|()| File::create_new(path)?.write_all(text.as_bytes()))
-                .map_err(Error::path("write", path))?;
+            files::replace(path, text).map_err(Error::path("write", path))?;
         }
         Ok(match as_test {
             true => format!(
