@@ -77,6 +77,9 @@ fn why_spared(folder: &Path) -> Result<Option<String>, Error> {
     if store.is_in_use() {
         return Ok(Some("it is still running".to_owned()));
     }
+    if let Some(scenario) = store.edited_scenario()? {
+        return Ok(Some(format!("{} has been edited", scenario.display())));
+    }
     let foreign = store.foreign_file()?;
     Ok(foreign.map(|path| format!("the workbench did not write {}", path.display())))
 }
@@ -180,6 +183,37 @@ mod tests {
         assert_eq!(remaining.len(), 4, "what has been moved is not counted");
         let why = "the workbench did not write node-logs/notes.md".to_owned();
         assert_eq!(spared, [(paths[2].clone(), why)]);
+    }
+
+    #[test]
+    fn a_run_or_a_sweep_with_an_edited_scenario_is_kept() {
+        let (root, paths) = store();
+        let example = Store::folder(&paths[4]).create_inside("example").unwrap();
+        for folder in [&paths[0], &paths[2], &paths[4], example.path()] {
+            Store::folder(folder).write_scenario("seed = 1").unwrap();
+        }
+        for folder in [&paths[0], example.path()] {
+            fs::write(folder.join("scenario.toml"), "seed = 2").unwrap();
+            // `workbench check` does this.
+            fs::write(folder.join("run.json"), "{}").unwrap();
+        }
+        let spared = prune(root.path(), 0).unwrap().spared;
+        assert_eq!(existing(&paths), [0, 1, 4, 5]);
+        assert_eq!(spared[0].1, "example/scenario.toml has been edited");
+    }
+
+    #[test]
+    fn a_scenario_without_a_hash_is_kept_if_it_is_newer_than_the_journal() {
+        let (root, paths) = store();
+        for path in [&paths[0], &paths[2]] {
+            for name in ["journal.jsonl", "scenario.toml", "run.json"] {
+                fs::write(path.join(name), "").unwrap();
+            }
+        }
+        let journal = fs::File::open(paths[0].join("journal.jsonl")).unwrap();
+        journal.set_modified(std::time::UNIX_EPOCH).unwrap();
+        prune(root.path(), 0).unwrap();
+        assert_eq!(existing(&paths), [0, 1, 5]);
     }
 
     #[test]

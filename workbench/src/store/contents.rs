@@ -1,11 +1,19 @@
 //! Lists and removes the contents of a run's or a sweep's folder.
 
+use std::io::Write;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use std::{fs, io};
 
+use hmac_sha256::Hash;
 use world::error::Error;
 
-use super::{JUDGEMENT, MEMBERSHIP, Store};
+use super::{JUDGEMENT, MEMBERSHIP, RUNS, Store};
+
+const SCENARIO: &str = "scenario.toml";
+
+/// The SHA-256 of the scenario as the workbench wrote it.
+const SCENARIO_HASH: &str = ".scenario.sha256";
 
 /// The names of all files that the workbench writes for a run or a sweep, or that earlier versions wrote.
 pub(crate) const FILES: [&str; 29] = [
@@ -28,7 +36,7 @@ pub(crate) const FILES: [&str; 29] = [
     "results.json",
     "run.json",
     "runs.jsonl",
-    "scenario.toml",
+    SCENARIO,
     "spread.svg",
     "stable-max.svg",
     "stable-median.svg",
@@ -44,6 +52,24 @@ pub(crate) const FILES: [&str; 29] = [
 const FOLDERS: [&str; 2] = ["example", "node-logs"];
 
 impl Store {
+    /// Writes `scenario.toml`, and a hash by which [`Store::edited_scenario`] recognises the original.
+    pub fn write_scenario(&self, text: &str) -> Result<(), Error> {
+        self.write(SCENARIO_HASH, |file| file.write_all(&Hash::hash(text.as_bytes())))?;
+        self.write(SCENARIO, |file| file.write_all(text.as_bytes()))
+    }
+
+    /// Finds a scenario that the user has edited, in this folder or in a sweep's example.
+    pub fn edited_scenario(&self) -> Result<Option<PathBuf>, Error> {
+        for folder in ["", "example"] {
+            let scenario = Path::new(folder).join(SCENARIO);
+            let path = self.path.join(&scenario);
+            if path.is_file() && is_edited(&path).map_err(Error::path("read", &path))? {
+                return Ok(Some(scenario));
+            }
+        }
+        Ok(None)
+    }
+
     /// Finds a file that doesn't come from the workbench. Links, hidden files and the nodes' disks are ignored.
     pub fn foreign_file(&self) -> Result<Option<PathBuf>, Error> {
         let found = foreign_file(&self.path).map_err(Error::path("read", &self.path))?;
@@ -58,6 +84,19 @@ impl Store {
         }
         fs::remove_dir_all(&self.path).map_err(Error::path("remove", &self.path))
     }
+}
+
+fn is_edited(scenario: &Path) -> io::Result<bool> {
+    /// A scenario may be written just after the run's record.
+    const MARGIN: Duration = Duration::from_secs(2);
+
+    if let Ok(hash) = fs::read(scenario.with_file_name(SCENARIO_HASH)) {
+        return Ok(hash != Hash::hash(&fs::read(scenario)?));
+    }
+    // Without a hash, compare its time with a file that `check` and `report` never rewrite.
+    let record = ["journal.jsonl", RUNS].map(|name| scenario.with_file_name(name));
+    let Some(record) = record.iter().find(|path| path.is_file()) else { return Ok(false) };
+    Ok(scenario.metadata()?.modified()? > record.metadata()?.modified()? + MARGIN)
 }
 
 fn foreign_file(folder: &Path) -> io::Result<Option<PathBuf>> {

@@ -1,6 +1,5 @@
 //! Shrinks a failing run on a background thread, for `shrink` and `sweep`. Handles simulations and real processes.
 
-use std::io::Write;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -209,7 +208,7 @@ pub fn store_scenario(
     if text.len() as u64 > ScenarioFile::MAX_BYTES {
         return Ok(None);
     }
-    store.write("scenario.toml", |file| file.write_all(text.as_bytes()))?;
+    store.write_scenario(&text)?;
     Ok(Some(scenario_command(&store.path().join("scenario.toml"), options, node)))
 }
 

@@ -1,7 +1,5 @@
 //! Writes `scenario.toml` to a run's folder, so that the user can edit the run's operations and faults and rerun it.
 
-use std::io::Write;
-
 use runner::console::print_stderr;
 use world::error::Error;
 use world::plan::scenario::ScenarioFile;
@@ -24,7 +22,7 @@ pub(crate) fn write_scenario(options: &Options, seed: u64, store: &Store) -> Res
     } else {
         let text = options.saved_scenario(seed)?;
         if text.len() as u64 <= ScenarioFile::MAX_BYTES {
-            return store.write("scenario.toml", |file| file.write_all(text.as_bytes()));
+            return store.write_scenario(&text);
         }
         format!("it would be larger than {} MB", ScenarioFile::MAX_BYTES / 1_000_000)
     };
