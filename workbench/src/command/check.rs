@@ -43,10 +43,16 @@ pub struct CheckArguments {
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true, help_heading = HISTORY)]
     initial_value: Option<String>,
 
-    /// Take a read of nil to mean that the register was empty. By default, as in Knossos, it means that the result is
-    /// unknown
-    #[arg(long, help_heading = HISTORY)]
-    strict_nil: bool,
+    /// Fail on the violations that Knossos and Maelstrom miss. --strict=false gives their verdict [default: true]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true",
+        help_heading = HISTORY)]
+    strict: Option<bool>,
+
+    /// Take a read of nil to mean that the register was empty. With --strict-nil=false, as in Knossos, it means that the
+    /// result is unknown [default: the value of --strict]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true",
+        help_heading = HISTORY)]
+    strict_nil: Option<bool>,
 
     /// The maximum number of steps in the search for a linearization of one register, or for an order of the
     /// transactions [default: 10000000, plus 100 per operation]
@@ -74,6 +80,7 @@ impl CheckArguments {
         let has_flags = self.workload.is_some()
             || self.max_search_steps.is_some()
             || self.explain_all
+            || self.strict.is_some()
             || self.checker_flags().next().is_some();
         if self.store == Path::new(STDIN) {
             return self.check_history(&self.store);
@@ -117,7 +124,7 @@ impl CheckArguments {
                 ("--consistency-models", &[TxnRwRegister, TxnListAppend][..]),
             ),
             (self.initial_value.is_some(), ("--initial-value", &[LinKv, TxnRwRegister][..])),
-            (self.strict_nil, ("--strict-nil", &[LinKv][..])),
+            (self.strict_nil.is_some(), ("--strict-nil", &[LinKv][..])),
         ];
         flags.into_iter().filter_map(|(is_given, flag)| is_given.then_some(flag))
     }
@@ -126,13 +133,14 @@ impl CheckArguments {
         let console = Console::brief();
         let explanations = if self.explain_all { usize::MAX } else { EXPLANATIONS };
         let effort = Effort::new(self.max_search_steps, explanations);
+        let is_strict = self.strict.unwrap_or(true);
         let settings = Settings {
             workload: self.workload,
             initial_value: self.initial_value.as_deref(),
-            is_nil_strict: self.strict_nil,
+            is_nil_strict: self.strict_nil.unwrap_or(is_strict),
             effort,
         };
-        let Import { workload, history, initial_value, mut notes, unchecked } =
+        let Import { workload, history, initial_value, mut notes, nil_reads } =
             console.patiently("reading the history", || import::read(path, &settings))?;
         let has_registers = workload == WorkloadKind::LinKv;
         if let Some((flag, _)) = self.checker_flags().find(|(_, suits)| !suits.contains(&workload))
@@ -152,9 +160,9 @@ impl CheckArguments {
         let models = WorkloadOptions::of_models(&models);
         let mut conclusion = console.patiently("checking the history", || match has_registers {
             true => lin_kv::check_imported(&history, initial_value, effort),
-            false => check_imported_transactions(&history, workload, &models, effort),
+            false => check_imported_transactions(&history, workload, &models, effort, is_strict),
         });
-        conclusion.sentences.extend(unchecked);
+        conclusion.sentences.extend(nil_reads);
         if conclusion.unexplained > 0 {
             let more = counted(conclusion.unexplained, "more explanation");
             conclusion.sentences.push(format!("Pass --explain-all for {more}"));

@@ -45,6 +45,10 @@ pub struct Event<'a> {
     pub kind: Kind,
     pub f: Rc<Value<'a>>,
     pub value: Rc<Value<'a>>,
+    /// Whether the event has the field `value`, even if it is nil.
+    pub has_value: bool,
+    /// How many of the fields that no checker uses are not nil.
+    pub other_values: u8,
     key: Rc<Value<'a>>,
     /// The optional fields.
     details: Option<Box<Details<'a>>>,
@@ -96,13 +100,15 @@ pub struct Fields<'a> {
     pub kind: Value<'a>,
     pub f: Value<'a>,
     pub value: Value<'a>,
+    /// Whether the file has the field `value`, even if it is nil.
+    pub has_value: bool,
     pub error: Value<'a>,
     pub key: Value<'a>,
     pub node: Value<'a>,
     pub time: Value<'a>,
     pub index: Value<'a>,
-    /// The names of all other fields.
-    pub others: Vec<Value<'a>>,
+    /// The names and values of all other fields.
+    pub others: Vec<(Value<'a>, Value<'a>)>,
 }
 
 impl<'a> Fields<'a> {
@@ -125,13 +131,14 @@ impl<'a> Fields<'a> {
         match self.named(&name.name().unwrap_or_default().trim().to_ascii_lowercase()) {
             Some(field @ Value::Nil) => *field = value,
             Some(_) => return Err(format!("the event has the field {} twice", cut(name, ID))),
-            None => self.others.push(name),
+            None => self.others.push((name, value)),
         }
         Ok(())
     }
 
-    /// The field with exactly this name.
+    /// The field with exactly this name, which the caller is about to set.
     pub fn named(&mut self, name: &str) -> Option<&mut Value<'a>> {
+        self.has_value |= name == "value";
         Some(match name {
             "process" => &mut self.process,
             "type" => &mut self.kind,
@@ -178,8 +185,19 @@ impl<'a> Events<'a> {
     }
 
     fn push(&mut self, fields: Fields<'a>) -> Result<(), String> {
-        let Fields { process, kind: type_, f, value, error, key, node, time, index, others } =
-            fields;
+        let Fields {
+            process,
+            kind: type_,
+            f,
+            value,
+            has_value,
+            error,
+            key,
+            node,
+            time,
+            index,
+            others,
+        } = fields;
         if self.last.number > MAX_EVENTS {
             return Err(format!(
                 "the history exceeds the limit of {MAX_EVENTS} events: split it by key, or check its beginning"
@@ -202,7 +220,9 @@ impl<'a> Events<'a> {
             }
             time => time,
         };
-        for name in others {
+        let other_values = others.iter().filter(|(_, value)| !value.is_nil()).count();
+        let other_values = other_values.try_into().unwrap_or(u8::MAX);
+        for (name, _) in others {
             self.unused.entry(name).or_insert(self.last);
         }
         let index = if let Value::Integer(index) = index { Some(index) } else { None };
@@ -211,7 +231,17 @@ impl<'a> Events<'a> {
         let details = has_details
             .then(|| Box::new(Details { time, index, node: share(node), error: share(error) }));
         let [process, f, value, key] = [process, f, value, key].map(share);
-        self.all.push(Event { location: self.last, process, kind, f, value, key, details });
+        self.all.push(Event {
+            location: self.last,
+            process,
+            kind,
+            f,
+            value,
+            has_value,
+            other_values,
+            key,
+            details,
+        });
         Ok(())
     }
 

@@ -12,6 +12,7 @@ mod assemble;
 mod edn;
 mod event;
 mod formats;
+mod missing_values;
 mod operation;
 mod order;
 mod recent;
@@ -35,6 +36,10 @@ use self::operation::ClientOperation;
 pub use self::source::STDIN;
 use self::terms::Terms;
 pub use self::test_log::recorded_models;
+use self::triage::Triage;
+
+const STRICTER_THAN_KNOSSOS: &str = "Knossos and Maelstrom would accept this history, because they take a read of nil \
+    to mean that the result is unknown. For their verdict, pass --strict-nil=false";
 
 /// What the user has said about a history.
 pub struct Settings<'a> {
@@ -55,8 +60,8 @@ pub struct Import {
     pub initial_value: Option<i64>,
     /// Sentences about the parts of the file that were not used, and about what was assumed.
     pub notes: Vec<String>,
-    /// Says which results the checker won't examine, if there are any.
-    pub unchecked: Option<String>,
+    /// Says how the other meaning of a read of nil could change the verdict, if it could.
+    pub nil_reads: Option<String>,
 }
 
 /// Reads the history at `path`, which may be [`STDIN`].
@@ -92,6 +97,7 @@ fn parse(
     let operations = operation::pair(&events.all, &mut notes)?;
     unsupported::reject(&operations)?;
     let workload = workload(&operations, settings.workload)?;
+    missing_values::reject(&operations, events.unused_fields())?;
     let mut occurrences = order::occurrences(&operations, &mut notes)?;
     if workload != LinKv {
         let mut terms =
@@ -103,16 +109,19 @@ fn parse(
             &occurrences,
             terms,
         );
-        return Ok(Import { workload, history, initial_value: None, notes, unchecked: None });
+        return Ok(Import { workload, history, initial_value: None, notes, nil_reads: None });
     }
     let mut terms = Terms::new(&Value::Nil);
     let accesses = registers::convert(&operations, settings.is_nil_strict, &mut terms)?;
     let initial_value =
         initial_value.filter(|value| !value.is_nil()).map(|value| terms.number(value));
-    let unchecked =
+    let mut nil_reads =
         registers::lenient_reads(&operations, &accesses, &occurrences, initial_value.is_some());
-    let decided =
+    let Triage { decided, only_nil_reads_fail } =
         triage::decide(&operations, &accesses, &mut occurrences, initial_value, settings.effort);
+    if only_nil_reads_fail {
+        nil_reads = Some(STRICTER_THAN_KNOSSOS.to_owned());
+    }
     let mut history = assemble::history(
         &operations,
         &mut |index| accesses[index].numbered(),
@@ -121,7 +130,7 @@ fn parse(
     );
     history.decided = decided;
     history.operations = operations.len();
-    Ok(Import { workload, history, initial_value, notes, unchecked })
+    Ok(Import { workload, history, initial_value, notes, nil_reads })
 }
 
 /// The checker that fits the operations. Fails if the user has `chosen` one that doesn't.

@@ -176,11 +176,13 @@ pub fn process_name(event: &Event) -> String {
 }
 
 /// Omits the events of processes such as `:monitor`. In Jepsen, only clients have numbers, but other tools give their
-/// clients names. So a named process counts as a client if it ever reads or writes.
+/// clients names. So a named process counts as a client if it ever reads, writes or succeeds.
 fn of_clients<'a>(events: &'a [Event<'a>], notes: &mut Vec<String>) -> Vec<&'a Event<'a>> {
     let is_named = |event: &Event| !matches!(*event.process, Value::Integer(0..) | Value::Nil);
-    let accesses_data = |event: &Event| Function::of(event).is_some() || is_transaction(event);
-    let named_clients = events.iter().filter(|event| is_named(event) && accesses_data(event));
+    let is_of_client = |event: &Event| {
+        event.kind == Kind::Ok || Function::of(event).is_some() || is_transaction(event)
+    };
+    let named_clients = events.iter().filter(|event| is_named(event) && is_of_client(event));
     let named_clients: BTreeSet<&Value> = named_clients.map(|event| &*event.process).collect();
     let (clients, others): (Vec<&Event>, Vec<&Event>) = events
         .iter()

@@ -76,7 +76,9 @@ pub fn convert<'a>(
             Operand::One(value) if f == Function::Write => {
                 RegisterAction::Write(terms.number(value))
             }
-            Operand::One(Value::Nil) if !is_nil_strict => RegisterAction::Read(None),
+            Operand::One(Value::Nil) if !is_nil_strict || operation.ok().is_none() => {
+                RegisterAction::Read(None)
+            }
             Operand::One(value) => RegisterAction::Read(Some(terms.number(value))),
         };
         Ok(RegisterAccess { key, action })
@@ -84,7 +86,7 @@ pub fn convert<'a>(
     operations.iter().zip(functions).map(convert).collect()
 }
 
-/// Sentences about the reads that only `--strict-nil` would check: reads of nil from a register that should have a value.
+/// Sentences about the reads that `--strict-nil=false` leaves unchecked: reads of nil from a register that should have a value.
 pub fn lenient_reads(
     operations: &[ClientOperation],
     accesses: &[RegisterAccess],
@@ -104,7 +106,7 @@ pub fn lenient_reads(
     let (first, reads) = (reads.first()?.location, counted(reads.len(), "read"));
     Some(format!(
         "Not checked: {reads} of nil from a register that had a value, starting at {first}. As in Knossos, nil means \
-         that the result is unknown. If it means that the register was empty, pass --strict-nil"
+         that the result is unknown. If it means that the register was empty, pass --strict-nil=true"
     ))
 }
 

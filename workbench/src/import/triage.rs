@@ -16,29 +16,46 @@ use super::operation::ClientOperation;
 use super::order::Occurrence;
 use super::registers::{RegisterAccess, RegisterAction};
 
-/// Returns the verdicts of the decided registers, sorted by key, and removes their `occurrences`.
+const NIL_READ: RegisterAction = RegisterAction::Read(Some(Notation::NIL));
+
+#[derive(Default)]
+pub struct Triage {
+    /// The verdicts of the decided registers, sorted by key.
+    pub decided: Vec<(i64, Verdict)>,
+    /// Whether some register isn't linearizable, but all are known to be linearizable without their reads of nil.
+    pub only_nil_reads_fail: bool,
+}
+
+/// Decides what it can, and removes the `occurrences` of the decided registers.
 pub fn decide(
     operations: &[ClientOperation],
     accesses: &[RegisterAccess],
     occurrences: &mut Vec<Occurrence>,
     initial: Option<i64>,
     effort: Effort,
-) -> Vec<(i64, Verdict)> {
+) -> Triage {
     let observes_anything = operations.iter().zip(accesses).any(|(operation, access)| {
         operation.ok().is_some() && !matches!(access.action, RegisterAction::Write(_))
     });
     if !observes_anything {
         // The checker explains why such a history proves nothing.
-        return vec![];
+        return Triage::default();
     }
 
     let registers = Registers::new(operations, accesses, occurrences, initial);
     let mut verdicts = vec![];
     let mut is_decided = vec![false; operations.len()];
     let mut explanations_left = effort.explanations;
+    let mut has_violation = false;
+    let mut holds_without_nil = true;
     for (&key, indexes) in &registers.operations_by_key {
         let max_steps = default_step_limit(indexes.len()).min(effort.max_steps.unwrap_or(u64::MAX));
-        let verdict = match search_register(&registers.calls(indexes), 0, max_steps) {
+        let decision = search_register(&registers.calls(indexes, NilReads::Checked), 0, max_steps);
+        has_violation |= matches!(decision, Decision::Stuck { .. });
+        if holds_without_nil && !matches!(decision, Decision::Linearizable(_)) {
+            holds_without_nil = registers.holds_without_nil(indexes, max_steps);
+        }
+        let verdict = match decision {
             Decision::Linearizable(_) => Verdict::Valid,
             Decision::Stuck { .. } if explanations_left == 0 => Verdict::Invalid,
             // This register will be explained, so it stays in the history.
@@ -57,7 +74,13 @@ pub fn decide(
     }
 
     occurrences.retain(|occurrence| !is_decided[occurrence.operation as usize]);
-    verdicts
+    Triage { decided: verdicts, only_nil_reads_fail: has_violation && holds_without_nil }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum NilReads {
+    Checked,
+    Omitted,
 }
 
 /// A history's operations, grouped by register.
@@ -100,9 +123,18 @@ impl<'a> Registers<'a> {
         Registers { operations, accesses, initial, operations_by_key, starts, ends }
     }
 
+    /// Whether a register has reads of nil, and is linearizable without them.
+    fn holds_without_nil(&self, indexes: &[u32], max_steps: u64) -> bool {
+        if !indexes.iter().any(|&index| self.accesses[index as usize].action == NIL_READ) {
+            return false;
+        }
+        let calls = self.calls(indexes, NilReads::Omitted);
+        matches!(search_register(&calls, 0, max_steps), Decision::Linearizable(_))
+    }
+
     /// Converts one register's operations for the search, in which the initial value is 0. Omits the operations that
     /// failed, and reads with an unknown result.
-    fn calls(&self, indexes: &[u32]) -> Vec<Call> {
+    fn calls(&self, indexes: &[u32], nil_reads: NilReads) -> Vec<Call> {
         let mut calls = vec![];
         let mut values = BTreeMap::from([(self.initial, 0)]);
         for &index in indexes {
@@ -113,7 +145,11 @@ impl<'a> Registers<'a> {
                 Some(Kind::Ok) => Some(self.ends[index] as usize),
                 _ => None,
             };
-            let Some(kind) = call_kind(self.accesses[index].action, &mut values) else { continue };
+            let action = self.accesses[index].action;
+            if action == NIL_READ && nil_reads == NilReads::Omitted {
+                continue;
+            }
+            let Some(kind) = call_kind(action, &mut values) else { continue };
 
             let mut call = Call::new(self.starts[index] as usize, end, kind);
             call.client = operation.process.try_into().ok();

@@ -78,6 +78,49 @@ fn events_are_found_in_a_log() {
 }
 
 #[test]
+fn an_event_in_a_log_may_have_text_or_events_after_it() {
+    for events in &notations()[..] {
+        if !events[0].starts_with('{') {
+            continue;
+        }
+        for separator in ["\n", " ", " took 3 ms\n{worker 3} "] {
+            let history = format!("(def history\n[{}])", events.join(separator));
+            assert_check(history, "", 1, "not linearizable");
+        }
+    }
+}
+
+#[test]
+fn an_unreadable_event_in_a_log_is_rejected() {
+    let columns = "INFO 0 :invoke :write 1\nINFO 0 :ok :write 1\nINFO 0 :invoke :read nil\n";
+    let maps = "INFO {:process 0 :type :invoke :f :write :value 1}\nINFO {:process 0 :type :ok :f :write}\n\
+        INFO {:process 0 :type :invoke :f :read}\n";
+    for last in [
+        "0 :okay :read 2",
+        "p0 :ok :read 2",
+        "0 ok read 2",
+        "{:process 0 :type :ok :f :read",
+        "{:process 0 :type :okay :f :read :value 2}",
+        r#"{"msg": "{\"process\": 0, \"type\": \"ok\", \"value\": 2}"}"#,
+    ] {
+        for log in [columns, maps] {
+            assert_check(format!("{log}INFO {last}"), "", 254, "looks like an event");
+        }
+    }
+    let joined = "0 :invoke :write 1\n0 :ok :write 1 0 :invoke :read nil";
+    assert_check(joined, "", 254, "line 2: `0 :invoke :read nil` looks like an event");
+    let analysis =
+        "INFO 0 :ok :read 1\nINFO jepsen.core - {:op {:process 0 :type :ok :f :read :value 1}}";
+    assert_check(format!("{columns}{analysis}"), "", 0, "linearizable");
+}
+
+#[test]
+fn a_named_process_that_succeeds_is_never_ignored() {
+    let history = in_turn(&[":write 1", ":read 1"]) + ":bob :invoke :fetch nil\n:bob :ok :fetch 2";
+    assert_check(history, "", 254, "line 5: `f` must be");
+}
+
+#[test]
 fn an_error_may_span_lines_but_cannot_hide_an_event() {
     let failure = "1 :invoke :read nil\n1 :fail :read nil [:refused {\n  3 attempts; \"n2\n}]\n";
     let history = format!("{failure}{}", in_turn(&[":write 1", ":read 2"]));

@@ -39,12 +39,61 @@ fn the_guides_example_is_explained() {
 }
 
 #[test]
-fn a_read_of_nil_is_checked_only_on_request() {
+fn a_read_of_nil_means_that_the_register_was_empty() {
     let lost_write = in_turn(&[":write 1", ":read nil"]);
-    assert_check(&lost_write, "", 0, "Not checked: 1 read of nil from a register that had a value");
-    assert_check(&lost_write, "--strict-nil", 1, "and read nil at p0 (line 3 to line 4)");
+    for flags in ["", "--strict-nil", "--strict=false --strict-nil=true"] {
+        assert_check(&lost_write, flags, 1, "and read nil at p0 (line 3 to line 4)");
+    }
+    for flags in ["--strict-nil=false", "--strict=false"] {
+        assert_check(
+            &lost_write,
+            flags,
+            0,
+            "Not checked: 1 read of nil from a register that had a value",
+        );
+    }
     let deletion = in_turn(&[":read nil", ":write 1", ":write nil", ":read nil"]);
-    assert_check(deletion, "--strict-nil", 0, "linearizable");
+    assert_check(deletion, "", 0, "linearizable");
+    let timeout = in_turn(&[":write 1", ":read 1"]) + "0 :invoke :read nil\n0 :info :read nil";
+    assert_check(timeout, "", 0, "linearizable");
+}
+
+#[test]
+fn the_way_back_is_offered_only_if_knossos_would_accept_the_history() {
+    let lost_write = in_turn(&[":write [0 1]", ":read [0 nil]"]);
+    assert_check(&lost_write, "", 1, "For their verdict, pass --strict-nil=false");
+    for also in [":read [0 2]", ":read [1 2]"] {
+        let (status, output) = check(lost_write.clone() + &in_turn(&[also]), "");
+        assert!(status == 1 && !output.contains("Knossos"), "{output}");
+    }
+}
+
+#[test]
+fn values_in_another_field_are_rejected() {
+    let history = |write: &str, read: &str| {
+        format!(
+            "{{:process 0 :type :ok :f :write {write}}}\n{{:process 0 :type :ok :f :read {read}}}\n"
+        )
+    };
+    for flags in ["", "--strict=false"] {
+        for read in [":result 1", ":value nil :result 1", ""] {
+            assert_check(
+                history(":value 1", read),
+                flags,
+                254,
+                "line 2: no successful read has a result",
+            );
+        }
+        assert_check(
+            history(":input 1", ":value nil"),
+            flags,
+            254,
+            "line 1: no write has an argument",
+        );
+    }
+    assert_check(history(":value 1", ":result 1"), "", 254, "these fields: :result (line 2)");
+    let omitted_once = history("", "") + &history(":value 1", ":value 1");
+    assert_check(omitted_once, "", 0, "linearizable");
 }
 
 #[test]
@@ -65,10 +114,10 @@ fn a_search_that_gives_up_has_no_verdict() {
 }
 
 #[test]
-fn a_history_without_a_success_is_valid_only_if_every_outcome_is_known() {
+fn a_history_without_a_success_has_no_verdict() {
     assert_check("0 :invoke :write 1", "", 2, "no operation succeeded");
     assert_check("0 :invoke :write 1\n0 :info :write 1", "", 2, "no operation succeeded");
-    assert_check("0 :invoke :write 1\n0 :fail :write 1", "", 0, "says nothing about the system");
+    assert_check("0 :invoke :write 1\n0 :fail :write 1", "", 2, "no operation succeeded");
 }
 
 #[test]

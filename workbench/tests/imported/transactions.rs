@@ -324,3 +324,20 @@ fn reads_from_a_lagging_replica_need_only_a_short_search() {
     let flags = "--consistency-models serializable --initial-value 0 --max-search-steps 100000";
     assert_check(history, flags, 0, "A serial order");
 }
+
+#[test]
+fn results_in_another_field_are_rejected() {
+    for read in [":value [[:r :x nil]] :result [[:r :x 2]]", ":value [[:r :x]]"] {
+        let history = format!("{{:type :ok :value [[:w :x 1]]}}\n{{:type :ok {read}}}");
+        let flags = "--consistency-models read-committed";
+        assert_check(history, flags, 254, "line 2: no successful read has a result");
+    }
+}
+
+#[test]
+fn a_violation_that_maelstrom_misses_passes_only_on_request() {
+    let history = super::in_turn(&[":txn [[:w :x 1]]", ":txn [[:r :x 1] [:r :y 7]]"]);
+    assert_check(&history, "", 1, "For its verdict, pass --strict=false");
+    assert_check(&history, "--strict=false", 0, "passes only because of --strict=false");
+    assert_check(include_str!("write-skew.edn"), "--strict=false", 1, "Not strict-serializable");
+}

@@ -7,7 +7,7 @@
 //! ```
 
 use world::record::history::Kind;
-use world::text::counted;
+use world::text::{ID, counted, cut};
 
 use super::json;
 use crate::import::edn::{Parser, Value};
@@ -15,20 +15,28 @@ use crate::import::event::{Events, Fields, kind, not_an_event};
 
 pub fn read<'a>(text: &'a str, notes: &mut Vec<String>) -> Result<Events<'a>, String> {
     let mut reader = LineReader::default();
-    reader.read(text, |line| {
-        columns(line).map(|event| (event, false)).or_else(|| Some((after_prefix(line)?, true)))
+    // Jepsen's log repeats events as maps, in its warnings and its analysis. In any other log, a map is an event too.
+    let repeats_events = text.contains("jepsen.");
+    reader.read(text, repeats_events, |line| match columns(line) {
+        Some(event) => Line { events: vec![event], ..Line::default() },
+        None => match after_prefix(line) {
+            Some(event) => Line { events: vec![event], has_prefix: true, ..Line::default() },
+            None => Line { unread: vec![line], ..Line::default() },
+        },
     })?;
-    // Jepsen's log ends with an analysis that repeats events as maps. So maps count only in a log without columns.
     if reader.events.all.is_empty() {
         reader = LineReader::default();
-        reader.read(text, |line| Some((Ok(logged_map(line)?), true)))?;
+        reader.read(text, false, logged_maps)?;
     }
-    let LineReader { events, is_log, skipped, first_skipped, stray } = reader;
+    let LineReader { events, is_log, skipped, first_skipped, stray, misread } = reader;
     if let Some((number, line)) = stray.filter(|_| !is_log) {
         return Err(format!("line {number}: {}", not_an_event(line.trim())));
     }
+    if let Some((number, part)) = misread {
+        return Err(format!("line {number}: {}", unreadable_event(part)));
+    }
     if is_log {
-        notes.push("The file is a log, so the text before each event is ignored.".to_owned());
+        notes.push("The file is a log, so the text around each event is ignored.".to_owned());
     }
     if let Some(first) = first_skipped {
         let lines = counted(skipped, "line");
@@ -37,8 +45,17 @@ pub fn read<'a>(text: &'a str, notes: &mut Vec<String>) -> Result<Events<'a>, St
     Ok(events)
 }
 
-/// The fields of a line that is meant to be an event, or what is wrong with it.
-type ParsedLine<'a> = Result<Fields<'a>, String>;
+/// The fields of a text that is meant to be an event, or what is wrong with it.
+type ParsedEvent<'a> = Result<Fields<'a>, String>;
+
+/// What one line contains.
+#[derive(Default)]
+struct Line<'a> {
+    events: Vec<ParsedEvent<'a>>,
+    has_prefix: bool,
+    /// The parts of the line that belong to none of the events.
+    unread: Vec<&'a str>,
+}
 
 #[derive(Default)]
 struct LineReader<'a> {
@@ -49,35 +66,87 @@ struct LineReader<'a> {
     first_skipped: Option<u32>,
     /// The first skipped line that can't be the rest of an error.
     stray: Option<(u32, &'a str)>,
+    /// The first text that looks like an event, but was not read as one.
+    misread: Option<(u32, &'a str)>,
 }
 
 impl<'a> LineReader<'a> {
-    /// `parse` returns a line's event, if it has one, and whether the event has a prefix.
+    /// With `repeats_events`, a map that `parse` leaves unread is known to be a copy of another event.
     fn read(
         &mut self,
         text: &'a str,
-        parse: fn(&'a str) -> Option<(ParsedLine<'a>, bool)>,
+        repeats_events: bool,
+        parse: fn(&'a str) -> Line<'a>,
     ) -> Result<(), String> {
         let mut may_continue = false;
         for (number, line) in (1..).zip(text.lines()) {
-            if let Some((fields, has_prefix)) = parse(line) {
-                may_continue = fields.as_ref().is_ok_and(|fields| !fields.error.is_nil());
-                self.is_log |= has_prefix;
-                self.events.add(number, fields)?;
-            } else if !matches!(Parser::new(line).peek(), Ok(None)) {
+            if matches!(Parser::new(line).peek(), Ok(None)) {
+                continue;
+            }
+            let Line { events, has_prefix, unread } = parse(line);
+            let may_quote_map = repeats_events || may_continue && !self.is_log;
+            let is_event =
+                |part: &&str| resembles_columns(part) || !may_quote_map && resembles_map(part);
+            if self.misread.is_none() {
+                self.misread = unread.into_iter().find(is_event).map(|part| (number, part));
+            }
+
+            if events.is_empty() {
                 self.skipped += 1;
                 self.first_skipped.get_or_insert(number);
                 if !may_continue {
                     self.stray.get_or_insert((number, line));
                 }
             }
+            for fields in events {
+                may_continue = fields.as_ref().is_ok_and(|fields| !fields.error.is_nil());
+                self.is_log |= has_prefix;
+                self.events.add(number, fields)?;
+            }
         }
         Ok(())
     }
 }
 
+fn unreadable_event(text: &str) -> String {
+    format!(
+        "`{}` looks like an event, but can't be read as one: write it on one line, in the same form as the other \
+         events, or delete it",
+        cut(text.trim(), 2 * ID)
+    )
+}
+
+/// Whether `text` has the type and the function of an operation side by side, as in `:ok :read`. After a process
+/// number, the type may be misspelt or lack its colon.
+fn resembles_columns(text: &str) -> bool {
+    let words: Vec<&str> = [""].into_iter().chain(text.split_whitespace()).collect();
+    words.windows(3).any(|words| {
+        let [process, type_, f] = [words[0], words[1], words[2]];
+        let is_function =
+            ["read", "write", "cas", "get", "put", "txn"].contains(&f.trim_start_matches(':'));
+        let is_type = is_decisive_type(type_.trim_start_matches(':'));
+        let is_keyword = type_.starts_with(':');
+        let is_process = process.parse::<u64>().is_ok();
+        is_function && (is_type && is_keyword || is_process && (is_type || is_keyword))
+    })
+}
+
+/// Whether `text` has fields of an event, in any syntax: `:type :ok`, `type=ok`, or `process`, `type` and `f` together.
+fn resembles_map(text: &str) -> bool {
+    let text = text.to_ascii_lowercase();
+    let words = text.split(|character: char| !character.is_alphanumeric());
+    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+    words.windows(2).any(|pair| pair[0] == "type" && is_decisive_type(pair[1]))
+        || ["process", "type", "f"].iter().all(|field| words.contains(field))
+}
+
+/// `info` is omitted, because it is also a log level, and an operation without a completion counts as `info` anyway.
+fn is_decisive_type(word: &str) -> bool {
+    ["invoke", "ok", "fail"].contains(&word)
+}
+
 /// Parses a line that starts with a process and a type. Returns `None` for any other line.
-fn columns(line: &str) -> Option<ParsedLine<'_>> {
+fn columns(line: &str) -> Option<ParsedEvent<'_>> {
     let mut parser = Parser::new(line);
     let (process, type_) = (parser.value().ok()?, parser.value().ok()?);
     let is_event = match (&process, &type_) {
@@ -95,7 +164,7 @@ fn other_columns<'a>(
     type_: Value<'a>,
     mut parser: Parser<'a>,
     line: &'a str,
-) -> ParsedLine<'a> {
+) -> ParsedEvent<'a> {
     let f = parser.value().unwrap_or_default();
     let needs_value =
         process.name() != Some("nemesis") && matches!(kind(&type_), Some(Kind::Invoke | Kind::Ok));
@@ -115,13 +184,18 @@ fn other_columns<'a>(
             "there is more text after the value: write a key and a value as [key value]".into()
         );
     }
-    let others = (has_error && needs_value).then_some(Value::Symbol("the fifth column"));
+    if process.name() != Some("nemesis") && resembles_columns(rest) {
+        return Err(unreadable_event(rest));
+    }
+    let others = (has_error && needs_value)
+        .then(|| (Value::Symbol("the fifth column"), Value::String(rest.into())));
     let error = if has_error { Value::String(rest.into()) } else { Value::Nil };
     Ok(Fields {
         process,
         kind: type_,
         f,
         value,
+        has_value: true,
         error,
         others: others.into_iter().collect(),
         ..Fields::default()
@@ -129,7 +203,7 @@ fn other_columns<'a>(
 }
 
 /// Parses the columns at the end of a line of a log.
-fn after_prefix(line: &str) -> Option<ParsedLine<'_>> {
+fn after_prefix(line: &str) -> Option<ParsedEvent<'_>> {
     line.match_indices(':').find_map(|(offset, _)| {
         let mut words = line[offset..].split_whitespace();
         kind(&Value::Keyword(
@@ -143,9 +217,28 @@ fn after_prefix(line: &str) -> Option<ParsedLine<'_>> {
     })
 }
 
-/// Parses an EDN map or a JSON object at the end of a line of a log, if it has the type of an event.
-fn logged_map(line: &str) -> Option<Fields<'_>> {
-    let map = &line[line.find('{')?..];
-    let value = json::only_value(map).or_else(|| Parser::only_value(map).ok())?;
-    Fields::of(value).ok().filter(|fields| kind(&fields.kind).is_some())
+/// Finds the EDN maps and JSON objects that have the type of an event, anywhere in a line of a log.
+fn logged_maps(line: &str) -> Line<'_> {
+    let mut found = Line { has_prefix: true, ..Line::default() };
+    let mut end = 0;
+    for (start, _) in line.match_indices('{') {
+        if start >= end
+            && let Some((fields, length)) = first_event(&line[start..])
+        {
+            found.events.push(Ok(fields));
+            found.unread.push(&line[end..start]);
+            end = start + length;
+        }
+    }
+    found.unread.push(&line[end..]);
+    found
+}
+
+/// Parses the event at the start of `text`. Also returns its length in bytes.
+fn first_event(text: &str) -> Option<(Fields<'_>, usize)> {
+    let mut parser = Parser::new(text);
+    let (value, length) =
+        json::first_value(text).or_else(|| Some((parser.value().ok()?, parser.offset())))?;
+    let fields = Fields::of(value).ok().filter(|fields| kind(&fields.kind).is_some())?;
+    Some((fields, length))
 }

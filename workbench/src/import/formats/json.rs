@@ -43,10 +43,11 @@ fn syntax_error_in_sequence(text: &str) -> Option<String> {
     Some(plain.map_or_else(|plain| plain.to_string(), |()| error.to_string()))
 }
 
-/// Parses a text that consists of exactly one JSON value.
-pub fn only_value(text: &str) -> Option<Value<'static>> {
+/// Parses the JSON value at the start of `text`. Also returns its length in bytes.
+pub fn first_value(text: &str) -> Option<(Value<'static>, usize)> {
     let mut reader = JsonReader::new(text);
-    reader.value(0).ok().filter(|_| reader.end().is_ok())
+    let value = reader.value(0).ok()?;
+    Some((value, text.len() - reader.rest.len()))
 }
 
 const INVALID: &str = "this is not valid JSON";

@@ -5,7 +5,7 @@ use super::check::search::{NumberedKey, SearchOutcome};
 use super::explain::ImpossibleAnswers;
 use crate::checker::Verdict;
 use crate::json::value::JsonValue;
-use crate::record::history::{Event, History, Kind, Process};
+use crate::record::history::{Event, Kind, Process};
 use crate::text::{counted, listed};
 use crate::workload::explanation::Reason;
 use crate::workload::imported::{Conclusion, Effort, ImportedHistory, Notation};
@@ -18,7 +18,8 @@ pub fn check_imported(
 ) -> Conclusion {
     let ImportedHistory { nodes, history, notation, decided, operations } = imported;
     if decided.is_empty() && !history.events().iter().any(|event| event.kind == Kind::Ok) {
-        return without_successes(history);
+        let sentence = "No verdict: no operation succeeded, so there is nothing to check";
+        return Conclusion::new(Verdict::Unknown, sentence.to_owned());
     }
     let observes = |event: &Event| event.kind == Kind::Ok && event.f != "write";
     if decided.is_empty() && !history.events().iter().any(observes) {
@@ -90,22 +91,6 @@ pub fn check_imported(
         sentences.push(format!("The {operations} on {keys} {are} linearizable"));
     }
     Conclusion { verdict, unexplained: broken.len() - paragraphs.len(), paragraphs, sentences }
-}
-
-/// If every operation is known to have failed, the history is complete, and Knossos's test data calls it valid. But an
-/// operation without a known outcome may mean that the recording has lost the results.
-fn without_successes(history: &History) -> Conclusion {
-    let has_failed = |end: Option<&Event>| end.is_some_and(|end| end.kind == Kind::Fail);
-    let (verdict, sentence) = match history.pairs().all(|(.., end)| has_failed(end)) {
-        true => (
-            Verdict::Valid,
-            "Every operation failed, so the history is linearizable, but says nothing about the system",
-        ),
-        false => {
-            (Verdict::Unknown, "No verdict: no operation succeeded, so there is nothing to check")
-        }
-    };
-    Conclusion::new(verdict, sentence.to_owned())
 }
 
 /// Suggests `--initial-value` if the operation `failing` started before any write had completed, and found a value that

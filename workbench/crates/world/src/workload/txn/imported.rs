@@ -5,8 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::check::analysis::analyse;
 use super::check::durability::vanished_writes;
 use super::check::evidence::Evidence;
+use super::check::judgement::{judge, order};
 use super::check::schedule::{Isolation, NoSchedule};
 use super::check::strict::{StrictAnalysis, Violations};
 use super::check::transaction::StepId;
@@ -26,12 +28,14 @@ const ALTERNATIVES: [(Model, &str); 3] = [
     (ReadCommitted, ""),
 ];
 
-/// Checks that the transactions satisfy the consistency models in `options`.
+/// Checks that the transactions satisfy the consistency models in `options`. Unless `is_strict`, a violation that
+/// Maelstrom would miss is reported, but passes.
 pub fn check_imported(
     imported: &ImportedHistory,
     workload: WorkloadKind,
     options: &WorkloadOptions,
     effort: Effort,
+    is_strict: bool,
 ) -> Conclusion {
     let has_lists = workload == WorkloadKind::TxnListAppend;
     let objects = if has_lists { Objects::Lists } else { Objects::Registers };
@@ -67,7 +71,21 @@ pub fn check_imported(
     {
         all.sentences.push(format!("The history does satisfy {}{remark}", model.name()));
     }
+    if all.verdict == Invalid && maelstrom_accepts(imported, objects, &models) {
+        let advice = if is_strict {
+            "For its verdict, pass --strict=false"
+        } else {
+            all.verdict = Valid;
+            "The history passes only because of --strict=false"
+        };
+        all.sentences.push(format!("Maelstrom would not notice this violation. {advice}"));
+    }
     all
+}
+
+fn maelstrom_accepts(imported: &ImportedHistory, objects: Objects, models: &[Model]) -> bool {
+    let analysis = analyse(&imported.history, objects, order(models));
+    judge(&analysis, objects, models, false).verdict == Valid
 }
 
 /// The check of one model.
