@@ -63,9 +63,10 @@ impl Site {
         let answer = answer.and_then(|head| self.answer_to(head, incoming));
         let answer = answer.unwrap_or_else(|rejection| rejection);
         let allowed = head.as_ref().map_or(READING, |head| self.methods(head));
+        let cookie = head.as_ref().ok().and_then(|head| self.guard.cookie(head));
         let with_content = !head.is_ok_and(|head| head.method == "HEAD");
         // Ignore write errors: the browser may no longer want the response.
-        let sent = answer.send(stream, allowed, with_content);
+        let sent = answer.send(stream, allowed, cookie.as_deref(), with_content);
         if sent.and_then(|()| stream.shutdown(Shutdown::Write)).is_ok() {
             // Drain the input. Closing with unread input resets the connection, and the client could lose the response.
             Incoming::on(stream).ignore();
@@ -78,6 +79,7 @@ impl Site {
         incoming: Incoming<'_>,
     ) -> Result<HttpResponse, HttpResponse> {
         self.guard.check_host(head)?;
+        self.guard.check_token(head)?;
         let allowed = self.methods(head);
         if !allowed.contains(&head.method.as_str()) {
             let text = format!("{} takes only {}.", head.path, allowed.join(" and "));

@@ -7,13 +7,27 @@
 //!
 //! A request that changes something can do harm even if its response is hidden. Such a request must therefore come from
 //! one of this server's pages, and carry a token that only those pages can read.
+//!
+//! Other users of this machine can send any headers. A private server therefore requires the token with every request.
+//! The browser first sends it in the printed address, and then in a cookie.
 
 use super::HttpResponse;
 use super::host::HostName;
 use super::request::RequestHead;
+use super::token::Token;
 
 /// The name of the header that carries the token.
 const TOKEN: &str = "X-Token";
+
+/// How long a browser keeps the cookie, in seconds. Browsers allow at most 400 days.
+const COOKIE_LIFETIME: u32 = 400 * 24 * 60 * 60;
+
+const NO_TOKEN: &str = "This page needs a token, which keeps out the other users of this machine.
+
+Open the address that `make watch` or `make lab` has printed in your terminal. It ends with ?token=…
+If you forward the port, add that ending to the address that you use.
+
+Your browser then keeps the token in a cookie. If you came from a link to an experiment, open that link again afterwards.";
 
 /// Decides which requests a server accepts.
 #[derive(Debug, Clone)]
@@ -22,14 +36,15 @@ pub struct Guard {
     /// An additional host name, for a forwarded port.
     pub allowed: Option<HostName>,
     /// A secret that only this server's pages can read.
-    pub token: String,
+    pub token: Token,
+    /// Whether reading needs the token too.
+    pub is_private: bool,
 }
 
 impl Guard {
     /// A guard with a random token, which accepts only local host names.
     pub fn new(port: u16) -> Guard {
-        let token = format!("{:032x}", rand::random_range(0..=u128::MAX));
-        Guard { port, allowed: None, token }
+        Guard { port, allowed: None, token: Token::random(), is_private: false }
     }
 
     /// Accepts a request whose host is this machine or the allowed name.
@@ -55,13 +70,45 @@ impl Guard {
         ))
     }
 
+    /// If the server is private, accepts only a request that has the token in its address, a cookie or a header.
+    pub fn check_token(&self, head: &RequestHead) -> Result<(), HttpResponse> {
+        let name = self.token.cookie_name();
+        let has_cookie = head.cookies(&name).any(|value| self.token.is(value));
+        if !self.is_private
+            || has_cookie
+            || self.has_token_in_address(head)
+            || self.has_token_header(head)
+        {
+            return Ok(());
+        }
+        Err(HttpResponse::text(403, NO_TOKEN))
+    }
+
+    /// The cookie to set, if the request has the token in its address. With `SameSite=Strict`, a shared experiment
+    /// wouldn't open from a link on another site.
+    pub fn cookie(&self, head: &RequestHead) -> Option<String> {
+        if !self.has_token_in_address(head) || self.check_host(head).is_err() {
+            return None;
+        }
+        let (name, token) = (self.token.cookie_name(), self.token.as_str());
+        Some(format!("{name}={token}; Max-Age={COOKIE_LIFETIME}; Path=/; HttpOnly; SameSite=Lax"))
+    }
+
+    fn has_token_in_address(&self, head: &RequestHead) -> bool {
+        head.parameters("token").any(|value| self.token.is(value))
+    }
+
+    fn has_token_header(&self, head: &RequestHead) -> bool {
+        matches!(head.all(TOKEN)[..], [value] if self.token.is(value))
+    }
+
     /// Accepts a state-changing request only if it comes from one of this server's pages.
     pub fn check_change(&self, head: &RequestHead) -> Result<(), HttpResponse> {
         if !self.is_own_origin(head) {
             let text = "Only a page of this server may send this request.";
             return Err(HttpResponse::text(403, &format!("{text} {}", how_to_allow("NAME"))));
         }
-        if head.all(TOKEN) != [&self.token] {
+        if !self.has_token_header(head) {
             let text =
                 format!("The {TOKEN} header does not match this server's token. Reload the page.");
             return Err(HttpResponse::text(403, &text));

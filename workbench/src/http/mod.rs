@@ -1,6 +1,7 @@
 //! A small local web server, used by `make watch` and `make book-serve`.
 //!
 //! The server's own pages can read everything that it serves, and can request changes. Other sites can do neither.
+//! A server with a [`Token`] also keeps out the other users of this machine.
 //!
 //! The only HTTP library used is httparse, the parser that hyper uses. Using hyper or axum would add several seconds to
 //! a user's first build, and the small server crates that we tried can't limit a body's size or a request's duration.
@@ -12,6 +13,7 @@ mod request;
 mod response;
 #[cfg(test)]
 mod tests;
+mod token;
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -25,6 +27,7 @@ use self::connection::{PostHandler, Site};
 use self::guard::Guard;
 pub use self::host::HostName;
 pub use self::response::HttpResponse;
+pub use self::token::Token;
 
 /// A server on 127.0.0.1.
 pub struct LocalServer {
@@ -35,7 +38,8 @@ pub struct LocalServer {
 }
 
 impl LocalServer {
-    /// Listens on `port`. Port 0 selects any free port. Requests wait until [`serve`](Self::serve) is called.
+    /// Listens on `port`. Port 0 selects any free port. Requests wait until [`serve`](Self::serve) is called. Anyone on
+    /// this machine may read the pages, unless you call [`require`](Self::require).
     ///
     /// Fails if the port is taken, or not allowed.
     pub fn listen(port: u16) -> Result<LocalServer, Error> {
@@ -67,6 +71,18 @@ impl LocalServer {
         Ok(self)
     }
 
+    /// Rejects every request that doesn't have `token`. A browser gets it from [`url`](Self::url).
+    pub fn require(mut self, token: Token) -> LocalServer {
+        self.guard.token = token;
+        self.guard.is_private = true;
+        self
+    }
+
+    /// The address of the page at `path`, with the token.
+    pub fn url(&self, path: &str) -> String {
+        format!("http://{}{path}?token={}", self.address, self.token())
+    }
+
     /// The address that the server listens on.
     pub fn address(&self) -> SocketAddr {
         self.address
@@ -74,7 +90,7 @@ impl LocalServer {
 
     /// The token that a page must send with a state-changing request. Pass it to the page in a response.
     pub fn token(&self) -> &str {
-        &self.guard.token
+        self.guard.token.as_str()
     }
 
     /// Registers `change` as the handler of `POST` requests to `path`. It receives the body, which is at most 256 KiB.

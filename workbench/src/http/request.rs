@@ -26,6 +26,7 @@ pub struct RequestHead {
     pub method: String,
     /// The requested path, without the query string.
     pub path: String,
+    query: String,
     headers: Vec<(String, String)>,
 }
 
@@ -34,6 +35,17 @@ impl RequestHead {
     pub fn all(&self, name: &str) -> Vec<&str> {
         let named = self.headers.iter().filter(|(header, _)| header.eq_ignore_ascii_case(name));
         named.map(|(_, value)| value.as_str()).collect()
+    }
+
+    /// The values of the query's parameters with this name. They are not decoded.
+    pub fn parameters(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.query.split('&').filter_map(move |pair| value_of(name, pair))
+    }
+
+    /// The values of the cookies with this name.
+    pub fn cookies(&self, name: &str) -> impl Iterator<Item = &str> {
+        let pairs = self.all("Cookie").into_iter().flat_map(|header| header.split(';'));
+        pairs.filter_map(move |pair| value_of(name, pair))
     }
 
     /// The length of the body. Fails if it is unknown or over the limit.
@@ -58,6 +70,11 @@ impl RequestHead {
             }
         }
     }
+}
+
+/// The value in `name=value`, if the pair has this name.
+fn value_of<'a>(name: &str, pair: &'a str) -> Option<&'a str> {
+    pair.trim().strip_prefix(name)?.strip_prefix('=')
 }
 
 /// Reads from a connection until a deadline.
@@ -134,7 +151,8 @@ fn parse(received: &[u8]) -> Result<Option<(RequestHead, usize)>, HttpResponse> 
         Err(httparse::Error::TooManyHeaders) => return Err(too_long()),
         Err(error) => return Err(HttpResponse::text(400, &format!("This is not HTTP: {error}."))),
     };
-    let path = request.path.unwrap_or_default().split(['?', '#']).next().unwrap_or_default();
+    let target = request.path.unwrap_or_default().split('#').next().unwrap_or_default();
+    let (path, query) = target.split_once('?').unwrap_or((target, ""));
     let headers = request
         .headers
         .iter()
@@ -142,6 +160,7 @@ fn parse(received: &[u8]) -> Result<Option<(RequestHead, usize)>, HttpResponse> 
     let head = RequestHead {
         method: request.method.unwrap_or_default().to_owned(),
         path: path.to_owned(),
+        query: query.to_owned(),
         headers: headers.collect(),
     };
     Ok(Some((head, length)))

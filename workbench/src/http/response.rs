@@ -43,13 +43,15 @@ impl HttpResponse {
         &self,
         mut stream: &TcpStream,
         methods: &[&str],
+        cookie: Option<&str>,
         with_content: bool,
     ) -> io::Result<()> {
         let HttpResponse { status, kind, bytes } = self;
         let (reason, length, methods) = (reason(*status), bytes.len(), methods.join(", "));
+        let cookie = cookie.map(|cookie| format!("Set-Cookie: {cookie}\r\n")).unwrap_or_default();
         let head = format!(
             "HTTP/1.1 {status} {reason}\r\nContent-Type: {kind}\r\nContent-Length: {length}\r\n\
-            Allow: {methods}\r\n{HEADERS}\r\n"
+            Allow: {methods}\r\n{cookie}{HEADERS}\r\n"
         );
         let content = if with_content { bytes.as_slice() } else { &[] };
         stream.set_write_timeout(Some(PATIENCE))?;

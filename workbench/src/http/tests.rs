@@ -1,7 +1,9 @@
 //! Tests the server with normal browser requests, and with malformed or hostile ones.
 
+use std::fs;
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpStream};
+use std::os::unix::fs::PermissionsExt;
 
 use super::*;
 
@@ -123,6 +125,48 @@ fn only_its_own_pages_can_change_something() {
     }
     assert_eq!(post(&server, "/echo", &own.replace("Host: l", "Host: evil.l"), "{}").0, 403);
     assert_ne!(server.token(), LocalServer::listen(0).unwrap().token());
+}
+
+#[test]
+fn a_private_server_needs_its_token_in_the_address_or_a_cookie() {
+    let [one, other] = [(); 2].map(|()| LocalServer::listen(0).unwrap().require(Token::random()));
+    let get = |server: &LocalServer, path: &str, cookies: &str| {
+        send(server, format!("GET {path} HTTP/1.1\r\nHost: localhost\r\nCookie: {cookies}\r\n\r\n"))
+    };
+    let cookies = [&one, &other].map(|server| {
+        server.serve(|path| HttpResponse::text(200, path)).unwrap();
+        let (status, head, _) = get(server, &format!("/?a=b&token={}", server.token()), "");
+        assert_eq!(status, 200);
+        let cookie = head.split_once("Set-Cookie: ").unwrap().1;
+        cookie.split_once(';').unwrap().0.to_owned()
+    });
+    assert_ne!(cookies[0].split('=').next(), cookies[1].split('=').next());
+    for server in [&one, &other] {
+        assert_eq!(get(server, "/state", &cookies.join("; ")).0, 200);
+    }
+    let wrong = format!("/?token={}", other.token());
+    for (path, cookie) in [("/state", ""), ("/?token=", ""), (&wrong, ""), ("/", &cookies[1])] {
+        let (status, head, text) = get(&one, path, cookie);
+        assert_eq!(status, 403, "{path} {cookie}");
+        assert!(text.contains("Open the address that"), "{text}");
+        assert!(!(head + &text).contains(one.token()));
+    }
+}
+
+#[test]
+fn a_token_is_kept_while_only_its_owner_can_read_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("watch/token");
+    let mode = || path.metadata().unwrap().permissions().mode() & 0o777;
+    let first = Token::in_file(&path).unwrap();
+    assert_eq!((Token::in_file(&path).unwrap(), mode()), (first.clone(), 0o600));
+
+    fs::set_permissions(&path, fs::Permissions::from_mode(0o644)).unwrap();
+    assert_ne!(Token::in_file(&path).unwrap(), first);
+    assert_eq!(mode(), 0o600);
+
+    fs::write(&path, "").unwrap();
+    assert_eq!(Token::in_file(&path).unwrap().as_str().len(), 32);
 }
 
 #[test]

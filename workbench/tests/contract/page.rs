@@ -15,13 +15,11 @@ pub struct Page {
 impl Page {
     /// Waits until `watch` has printed the address of its page. `None` if it exits first.
     pub fn of(job: &mut Job) -> Option<Page> {
-        let address = job.wait_for(|text| {
+        job.wait_for(|text| {
             let (_, rest) = text.split_once("The page is at http://")?;
-            rest.split_once(". ").map(|(address, _)| address.to_owned())
-        })?;
-        let mut page = Page { address, token: String::new() };
-        page.token = page.state()["token"].as_str()?.to_owned();
-        Some(page)
+            let (address, token) = rest.split_once(' ')?.0.split_once("/?token=")?;
+            Some(Page { address: address.to_owned(), token: token.to_owned() })
+        })
     }
 
     /// What the page shows.

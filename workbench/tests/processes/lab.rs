@@ -118,6 +118,9 @@ fn only_its_own_page_may_use_the_lab() {
             assert_eq!(watch.send(method, path, headers, &body).0, status, "{path} {headers:?}");
         }
     }
+    for path in ["/", "/state", "/report", "/lab.js"] {
+        assert_eq!(watch.send("GET", path, &[&host], "").0, 403, "{path}");
+    }
     assert!(!watch.folder.join("my-stage/experiments").exists());
     watch.end();
 }

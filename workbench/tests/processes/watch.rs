@@ -73,6 +73,7 @@ pub struct Watch {
     running: Running,
     pub folder: PathBuf,
     address: String,
+    token: String,
 }
 
 /// Two challenges. The reader's stage starts with the first.
@@ -142,10 +143,12 @@ impl Watch {
     pub fn of(launcher: Launcher) -> Watch {
         let mut running = launcher.start();
         let line = running.wait_for("The page is at http://");
-        let address = line.split("http://").nth(1).and_then(|rest| rest.split(". ").next());
-        let address = address.expect("an address").to_owned();
+        let address = line.split("http://").nth(1).and_then(|rest| rest.split(' ').next());
+        let (address, token) =
+            address.and_then(|url| url.split_once("/?token=")).expect("an address");
+        let (address, token) = (address.to_owned(), token.to_owned());
         let folder = running.folder().to_owned();
-        Watch { running, folder, address }
+        Watch { running, folder, address, token }
     }
 
     pub fn save(&self, source: &str) {
@@ -154,7 +157,8 @@ impl Watch {
 
     /// The body of the response to a GET of `path`.
     pub fn get(&self, path: &str) -> String {
-        let (status, body) = self.send("GET", path, &[&format!("Host: {}", self.address)], "");
+        let [host, _, token] = self.headers_of_page();
+        let (status, body) = self.send("GET", path, &[&host, &token], "");
         assert_eq!(status, 200, "{path}: {body}");
         body
     }
@@ -166,8 +170,7 @@ impl Watch {
     }
 
     pub fn headers_of_page(&self) -> [String; 3] {
-        let (address, state) = (&self.address, self.state());
-        let token = state["token"].as_str().expect("a token");
+        let Watch { address, token, .. } = self;
         [
             format!("Host: {address}"),
             format!("Origin: http://{address}"),
@@ -373,7 +376,9 @@ fn a_failure_ends_with_its_clues_and_its_hints() {
     assert_in_order(state["clues"].as_str().expect("clues"), &[warning]);
     assert_eq!(state["hints"], "book/src/small.md#your-turn");
 
-    let help = format!("\nHints: book/src/small.md#your-turn  Page: http://{}\n", watch.address);
+    let Watch { address, token, .. } = &watch;
+    let help =
+        format!("\nHints: book/src/small.md#your-turn\nPage: http://{address}/?token={token}\n");
     let stdout = watch.end().stdout;
     let (_, screen) = stdout.split_once("What happens\n").expect("a story");
     let parts = [

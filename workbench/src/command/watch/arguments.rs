@@ -26,7 +26,7 @@ use crate::command::single_run::series::NoTestCount;
 use crate::command::subprocess::browser;
 use crate::command::subprocess::runtime::block_on;
 use crate::command::subprocess::stage_program::{StageProgram, stage_crate};
-use crate::http::{HostName, LocalServer};
+use crate::http::{HostName, LocalServer, Token};
 use crate::lab::Experiment;
 use crate::options::Options;
 use crate::options::words::has;
@@ -124,14 +124,15 @@ impl WatchArguments {
         check(&options, &subject)?;
         let opened = self.open.map(|path| Experiment::read(ScenarioFile::open(&path)?));
         let opened = opened.transpose()?;
-        let server = LocalServer::listen(self.port)?.allow(self.allowed_host)?;
+        let server =
+            LocalServer::listen(self.port)?.allow(self.allowed_host)?.require(Token::stored());
         let lab = match &subject {
             WatchSubject::Stage(program) => Some(Lab::new(program.clone(), opened)),
             WatchSubject::Program(_) => None,
         };
         if self.lab && terminal.has_stdin && browser::has_display() {
             // Ignore a failure to open the browser, because the page's address is printed anyway.
-            browser::open(format!("http://{}", server.address()));
+            browser::open(server.url("/"));
         }
         // The lab is for experiments, which may use any challenge.
         if !self.lab {

@@ -23,7 +23,8 @@ pub fn first_screen(stage: &str, hints: &str, shrunk: &Shrunk, smallest: &Judged
     });
 
     let time = "10:24:31".into();
-    let layout = ScreenLayout { columns: None, rows: None, time, address: "127.0.0.1:3001" };
+    let address = "http://127.0.0.1:3001/?token=…";
+    let layout = ScreenLayout { columns: None, rows: None, time, address };
     let parts = [FailurePart::Evidence, FailurePart::Clues, FailurePart::Footer];
     strip_str(&parts.map(|part| layout.failure(&failed, part, Some(hints))).concat()).to_string()
 }

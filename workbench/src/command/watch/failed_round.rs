@@ -10,7 +10,7 @@
 //! footer    10:24:31  Invalid: value 0 was lost.
 //!           Smallest run of seed 1: 1 operation and 2 nodes.
 //!           To run it: make simulate MODULE=mine SCENARIO=target/watch/mine.toml
-//!           Hints: book/src/broadcast-3b.md#your-turn  Page: http://127.0.0.1:3001
+//!           Hints: book/src/broadcast-3b.md#your-turn  Page: http://127.0.0.1:3001/?token=…
 //! ```
 //!
 //! The parts become known in the same order, so each is printed without waiting for the next. Every figure is about the

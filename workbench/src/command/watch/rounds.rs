@@ -90,7 +90,7 @@ impl Watch {
         server: LocalServer,
     ) -> Result<u8, Error> {
         let ctrl_c = CtrlC::of_process()?;
-        let address = server.address();
+        let address = server.url("/");
         let server = match &self.lab {
             Some(lab) => lab.attach(server),
             None => server,
@@ -107,11 +107,11 @@ impl Watch {
         let first = requirements.first_seed();
         let last = first.saturating_add(self.seeds(&requirements.flags) - 1);
         print_stderr(&format!("{}, seeds {first} to {last}\n{when}", options.introduction()));
-        print_stderr(&format!("The page is at http://{address}. Stop with Ctrl-C."));
+        print_stderr(&format!("The page is at {address} (stop with Ctrl-C)"));
         options.without_effect().iter().for_each(|note| print_stderr(note));
 
         let mut inputs = Inputs { ctrl_c, changes, next_requests };
-        let screen = Screen { terminal: self.terminal, address: address.to_string() };
+        let screen = Screen { terminal: self.terminal, address };
         let outputs = Outputs { page, screen };
         loop {
             let input = self.round_until_input(&curriculum, &outputs, &mut inputs).await?;

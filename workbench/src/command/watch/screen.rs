@@ -20,7 +20,7 @@ const DEFAULT_COLUMNS: usize = 80;
 /// The standard output of `watch`.
 pub struct Screen {
     pub terminal: Terminal,
-    /// The address of the page, such as `127.0.0.1:3001`.
+    /// The address of the page, with its token.
     pub address: String,
 }
 
@@ -136,7 +136,7 @@ impl ScreenLayout<'_> {
             let needs_own_row = self.height(&line) > 1 && self.height(command) == 1;
             text += &if needs_own_row { format!("To run it:\n{command}\n") } else { line };
         }
-        let page = format!("Page: http://{}", self.address);
+        let page = format!("Page: {}", self.address);
         if let Some(hints) = hints {
             let hints = format!("Hints: {hints}");
             let fits = hints.len() + 2 + page.len() <= self.columns.unwrap_or(DEFAULT_COLUMNS);
@@ -241,7 +241,7 @@ mod tests {
 
     fn layout(columns: usize) -> ScreenLayout<'static> {
         let time = "10:24:31".into();
-        ScreenLayout { columns: Some(columns), rows: Some(24), time, address: "localhost:1" }
+        ScreenLayout { columns: Some(columns), rows: Some(24), time, address: "http://localhost:1" }
     }
 
     #[test]

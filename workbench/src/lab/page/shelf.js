@@ -48,7 +48,7 @@ class Shelf {
   }
 
   async copyLink() {
-    const link = new URL(await packLink(this.lab.experiment), location).href;
+    const link = new URL(location.pathname + (await packLink(this.lab.experiment)), location).href;
     try {
       await navigator.clipboard.writeText(link);
       return "Copied. The link contains the steps, not your code: whoever opens it needs make lab running with a stage.";

@@ -471,7 +471,7 @@ async fn a_released_link_and_a_released_experiment_open(browser: &Browser) -> Re
     let (_, fragment) = link.trim().split_once('#').ok_or("no fragment")?;
     let watch = Watch::start_with("unique-ids", "-- -w unique-ids --time-limit 1 --rate 5")?;
     let page = browser.page(View::DESK).await?;
-    page.open(&format!("{}/#{fragment}", watch.address)).await?;
+    page.open(&format!("{}#{fragment}", watch.address)).await?;
     shows(&page, ".lab-status", "This is the linked experiment").await?;
     shows(&page, ".lab-steps input:not(:checked) ~ label", "kill n2").await?;
     assert_eq!(page.evaluate::<String>(SCENARIO).await?, saved);

@@ -13,8 +13,9 @@ pub struct Looks<'a> {
 }
 
 impl Looks<'_> {
-    /// A page may request addresses that start with `own`, unless `own` is empty.
+    /// A page may request addresses that start with `own`, apart from its query, unless `own` is empty.
     pub fn new<'a>(browser: &'a Browser, views: &'a [View], own: &'a str) -> Looks<'a> {
+        let own = own.split_once('?').map_or(own, |(start, _)| start);
         Looks { browser, views, own, wrong: vec![] }
     }
 

@@ -43,6 +43,7 @@ impl Puzzles {
         let path = built()?.join("puzzles");
         let mut command = Command::new(&path);
         command.args(["--port", "0"]).args(arguments).stdin(Stdio::null()).stdout(Stdio::piped());
+        command.current_dir(env!("CARGO_WORKSPACE_DIR"));
         let mut program = command.spawn().map_err(|error| {
             format!("{}: {error}. `make test-browser` builds it first", path.display())
         })?;
@@ -51,6 +52,12 @@ impl Puzzles {
             line.split(' ').find(|word| word.starts_with("http://")).map(str::to_owned)
         });
         Ok(Puzzles { program, address: address.ok_or("no address")? })
+    }
+
+    /// The address of a page below the printed one, with the token. `path` may have a fragment.
+    fn address_of(&self, path: &str) -> String {
+        let (path, fragment) = path.split_at(path.find('#').unwrap_or(path.len()));
+        self.address.replace('?', &format!("{path}?")) + fragment
     }
 }
 
@@ -209,7 +216,7 @@ async fn released_links_show_the_same_runs(browser: &Browser) -> Result<()> {
         bLUkTKQFl1uop6JCt8uC-Ks2Fs9C1_TbwwwPWNXJ_hVz-8n3G_9fU60Hl-it551FBxZYgw9_OnQ039_PvR8-na3-\
         wORCWB3";
     let (puzzles, page) = (Puzzles::start(&[])?, browser.page(DESK).await?);
-    page.open(&format!("{}{REDESIGNED}", puzzles.address)).await?;
+    page.open(&puzzles.address_of(REDESIGNED)).await?;
     shows(&page, ".lab-steps", "cut n0 – n2").await?;
     shows(&page, ".lab-why", "at 0.849 s, n0 became leader of term 1").await?;
     shows(&page, ".lab-status", "another version of the puzzle, so it doesn't count").await?;
@@ -217,7 +224,7 @@ async fn released_links_show_the_same_runs(browser: &Browser) -> Result<()> {
     page.click("#lab-start").await?;
     shows(&page, "#lab-par", "You: 0 steps").await?;
 
-    page.open(&format!("{}{UNCHANGED}", puzzles.address)).await?;
+    page.open(&puzzles.address_of(UNCHANGED)).await?;
     shows(&page, "#reaction", "Solved in 1 step").await?;
     page.close().await
 }
@@ -329,7 +336,7 @@ async fn the_puzzles_look_right_in_every_view(browser: &Browser) -> Result<()> {
     let address = &puzzles.address;
     let mut looks = Looks::new(browser, &[View::PHONE, View::DESK], address);
     let solve = async |page: &Page| {
-        page.open(&format!("{address}reordering/")).await?;
+        page.open(&puzzles.address_of("reordering/")).await?;
         shows(page, "#lab-par", "You: 0 steps").await?;
         page.click("#change summary").await?;
         seek(page, 1.525).await?;

@@ -18,6 +18,7 @@ crate::tests![
     the_button_advances_to_the_next_challenge,
     the_page_looks_right_in_every_view,
     the_page_says_when_watching_has_ended,
+    a_page_and_its_links_need_the_token_only_once,
 ];
 
 const CARGO: &str = "#!/bin/sh
@@ -68,10 +69,16 @@ impl Watch {
         );
         program(&path.join("cargo"), CARGO)?;
         program(&path.join("simulate"), &simulate)?;
-        let program = built.join("workbench");
+        let (workbench, address) = Watch::launch(path, "0", flags)?;
+        Ok(Watch { workbench, folder, address })
+    }
+
+    /// Starts the workbench in `path`, and reads the address that it prints.
+    fn launch(path: &Path, port: &str, flags: &str) -> Result<(Child, String)> {
+        let program = built()?.join("workbench");
         let mut command = Command::new(&program);
         command.current_dir(path).env("CARGO", path.join("cargo"));
-        command.args("watch my-stage --simulate ./simulate --port 0 --seeds 5".split(' '));
+        command.args("watch my-stage --simulate ./simulate --seeds 5 --port".split(' ')).arg(port);
         command.args(flags.split_whitespace());
         let mut workbench = command
             .stdin(Stdio::null())
@@ -87,8 +94,8 @@ impl Watch {
         std::thread::spawn(move || stderr.count());
         let words = line.unwrap_or_default();
         let address = words.split(' ').find(|word| word.starts_with("http://"));
-        let address = address.ok_or("no address")?.trim_end_matches('.').to_owned();
-        Ok(Watch { workbench, folder, address })
+        let address = address.ok_or("no address")?.to_owned();
+        Ok((workbench, address))
     }
 
     pub fn save(&self, source: &str) -> Result<()> {
@@ -194,5 +201,39 @@ async fn the_page_says_when_watching_has_ended(browser: &Browser) -> Result<()> 
     watch.end()?;
     page.wait_for("document.querySelector('#doing').textContent === 'The workbench has stopped'")
         .await?;
+    page.close().await
+}
+
+async fn a_page_and_its_links_need_the_token_only_once(browser: &Browser) -> Result<()> {
+    let flags = format!("--lab -- {FLAGS}");
+    let mut watch = Watch::start_with("broadcast-3c", &flags)?;
+    let (plain, token) = watch.address.split_once("?token=").ok_or("no token")?;
+    let (plain, token) = (plain.to_owned(), token.to_owned());
+    let status = "document.querySelector('.lab-status')?.textContent";
+    let page = browser.page(View::DESK).await?;
+    page.open(&plain).await?;
+    page.wait_for("document.body.textContent.includes('This page needs a token')").await?;
+
+    page.open(&watch.address).await?;
+    page.wait_for("Boolean(document.querySelector('cluster-lab').experiment)").await?;
+    assert!(!page.evaluate::<String>("location.href").await?.contains(&token));
+    page.run("navigator.clipboard.writeText = async (text) => { window.copied = text; }").await?;
+    page.run("document.querySelector('cluster-lab').shelf.copyLink()").await?;
+    page.wait_for("Boolean(window.copied)").await?;
+    let link: String = page.evaluate("copied").await?;
+    assert!(link.starts_with(&format!("{plain}#lab=")), "{link}");
+
+    // Another clone gets a cookie for the same host.
+    let other = Watch::start("broadcast-3c")?;
+    let other_page = browser.page(View::DESK).await?;
+    other_page.open(&other.address).await?;
+
+    watch.end()?;
+    let port = plain.trim_end_matches('/').rsplit(':').next().ok_or("no port")?;
+    (watch.workbench, watch.address) = Watch::launch(watch.folder.path(), port, &flags)?;
+    page.wait_for(&format!("{status}?.includes('with your new code')")).await?;
+    other_page.open(&link).await?;
+    other_page.wait_for(&format!("{status}?.includes('This is the linked experiment')")).await?;
+    other_page.close().await?;
     page.close().await
 }

@@ -61,8 +61,10 @@ struct Shown {
     begins_in_lab: bool,
     /// The challenge that the stage can continue to.
     next: Option<String>,
-    /// The token that the page must send with its requests. Each `make watch` process has a different one.
+    /// The token that the page must send with its requests.
     token: String,
+    /// Differs for each `make watch` process, so that the page notices a restart.
+    instance: u32,
     /// Whether the book keeps the stage for `next`. Otherwise, only the page's button continues, and Enter doesn't.
     #[serde(skip)]
     keeps_stage: bool,
@@ -80,7 +82,8 @@ impl WatchPage {
         begins_in_lab: bool,
     ) -> Result<(WatchPage, mpsc::Receiver<String>), Error> {
         let token = server.token().to_owned();
-        let shown = Shown { has_lab, begins_in_lab, token, ..Shown::default() };
+        let instance = rand::random_range(0..=u32::MAX);
+        let shown = Shown { has_lab, begins_in_lab, token, instance, ..Shown::default() };
         let (next_requests, receiver) = mpsc::channel(1);
         let page = WatchPage { shown: Arc::new(Mutex::new(shown)), next_requests };
         let (served, button) = (page.clone(), page.clone());

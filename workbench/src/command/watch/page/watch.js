@@ -33,7 +33,7 @@ function show(state) {
   element("to-lab").ariaPressed = isInLab;
   element("lab").hidden = !isInLab;
   token = state.token;
-  if (isInLab) element("lab").refresh(token);
+  if (isInLab) element("lab").refresh(token, state.instance);
   showFailure(state);
   element("text").textContent = state.text ?? "";
   element("text").hidden = state.text === null;
@@ -72,11 +72,17 @@ function showLab(isShown) {
 
 async function look() {
   try {
-    const state = await (await fetch("state")).json();
-    // A new token means that `make watch` was restarted, and its version numbers start again.
-    if (state.token !== token) seen = shownReport = undefined;
-    if (state.version !== seen) show(state);
-    seen = state.version;
+    const answer = await fetch("state");
+    if (answer.ok) {
+      const state = await answer.json();
+      // After a restart of `make watch`, its version numbers start again.
+      if (state.instance !== latest?.instance) seen = shownReport = undefined;
+      if (state.version !== seen) show(state);
+      seen = state.version;
+    } else {
+      element("doing").textContent = "This page has no valid token: open the address that your terminal shows";
+      seen = undefined;
+    }
   } catch {
     element("doing").textContent = "The workbench has stopped";
     seen = undefined;
@@ -89,6 +95,8 @@ async function goOn() {
   if (!answer.ok) element("doing").textContent = await answer.text();
 }
 
+// The cookie now has the token. Remove it from the address, which the reader may share.
+if (new URLSearchParams(location.search).has("token")) history.replaceState(null, "", location.pathname + location.hash);
 element("next").onclick = goOn;
 element("to-sweep").onclick = () => showLab(false);
 element("to-lab").onclick = () => showLab(true);
