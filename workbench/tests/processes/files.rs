@@ -8,7 +8,8 @@ use workbench::store::Store;
 use crate::harness::{Finished, workbench};
 
 /// The entries in the folder of a run that has a verdict.
-const FILES: [&str; 15] = [
+const FILES: [&str; 16] = [
+    ".scenario.sha256",
     "history.json",
     "history.txt",
     "journal.jsonl",
@@ -40,7 +41,7 @@ pub fn check(finished: &Finished) {
 
 /// Like `check`, for a run with too many operations to write a scenario.
 pub fn check_long_run(finished: &Finished) {
-    let files: Vec<&str> = FILES.into_iter().filter(|name| *name != "scenario.toml").collect();
+    let files: Vec<&str> = FILES.into_iter().filter(|name| !name.contains("scenario")).collect();
     check_those(finished, &files);
     let note = "This run leaves no scenario.toml: it would have more than 40000 operations.";
     assert!(finished.stderr.contains(note), "{}", finished.stderr);

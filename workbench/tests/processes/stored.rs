@@ -44,7 +44,11 @@ fn a_run_without_a_verdict_cannot_be_checked_again() {
     assert!(words.contains("it has no run.json"), "{words}");
     let mut names: Vec<_> = latest.read_dir().unwrap().map(|e| e.unwrap().file_name()).collect();
     names.sort();
-    assert_eq!(names, ["node-logs", "scenario.toml"], "and no journal that has begun");
+    assert_eq!(
+        names,
+        [".scenario.sha256", "node-logs", "scenario.toml"],
+        "and no journal that has begun"
+    );
 
     let (code, words) = check(finished.store.join("nowhere"));
     assert_eq!(code, Some(254));
