@@ -24,7 +24,7 @@ fn check(text: &str, objects: Objects, model: &str) -> Conclusion {
         Objects::Lists => WorkloadKind::TxnListAppend,
     };
     let options = WorkloadOptions::of_models(&[model.parse().unwrap()]);
-    check_imported(&imported, workload, &options, Effort::new(None, 1))
+    check_imported(&imported, workload, &options, Effort::new(None, 1), true)
 }
 
 /// Rewrites a history of lists for registers, which keep only the last element.
