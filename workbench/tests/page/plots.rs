@@ -37,7 +37,7 @@ fn simulated<H: Handler>(flags: &str) -> JudgedRun {
 
 fn drawn(run: &JudgedRun) -> Vec<Plot> {
     let operations = operations(&run.recording.history, &run.info.nodes);
-    let traffic = traffic_of(&run);
+    let traffic = traffic_of(run);
     plots(&run.info, &operations, &traffic).unwrap()
 }
 

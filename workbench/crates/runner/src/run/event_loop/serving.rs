@@ -145,10 +145,12 @@ impl EventLoop<'_> {
             None => (0..self.nodes.len()).collect(),
         };
         let group = if self.plan.must_serve == MustServe::EveryNode { 1 } else { members.len() };
-        let mut probes = ServingProbes::default();
-        probes.first = self.history.operations().len();
-        probes.first_message = Some(self.journal.traffic().all.sent);
-        probes.are_judged = self.session.can_judge_probes();
+        let mut probes = ServingProbes {
+            first: self.history.operations().len(),
+            first_message: Some(self.journal.traffic().all.sent),
+            are_judged: self.session.can_judge_probes(),
+            ..ServingProbes::default()
+        };
         for nodes in members.chunks(group) {
             let first = self.history.operations().len();
             self.probe_until_served(nodes).await?;
