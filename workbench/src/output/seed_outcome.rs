@@ -150,7 +150,7 @@ impl SeedOutcome {
     }
 
     /// Whether the run keeps its sweep from passing.
-    pub(crate) fn counts_against(&self) -> bool {
+    pub fn counts_against(&self) -> bool {
         !self.is_valid() && !self.had_nothing_to_judge()
     }
 

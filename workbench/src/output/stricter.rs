@@ -12,7 +12,6 @@ use world::workload::{Results, WorkloadKind, WorkloadOptions};
 
 use super::run_info::{RunInfo, RunOutcome};
 use super::seed_outcome::SeedOutcome;
-use super::tolerated::AFTER_INVALID_OUTPUT;
 use crate::options::{NamedRace, Options};
 
 /// The findings that can make a verdict unknown, although Maelstrom would call the run valid.
@@ -67,9 +66,8 @@ impl FailedRun<'_> {
             return Some(self.not_checked(Finding::MISSING_KEYS.name()));
         }
         if self.failure == Some(Finding::INVALID_OUTPUT.name()) {
-            return Some(format!(
-                "{AFTER_INVALID_OUTPUT} To skip such lines, pass --strict=false."
-            ));
+            return Some("Maelstrom may accept this run, or ignore the node after its invalid output. To tolerate such output \
+                 here, pass --strict=false.".to_owned());
         }
         if self.findings.iter().any(|finding| is_checked_by_maelstrom(finding, workload)) {
             return None;

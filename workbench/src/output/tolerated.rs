@@ -14,7 +14,7 @@ use crate::options::Options;
 const AFTER_CLOSED_CLIENT: &str =
     "Maelstrom may stop reading a node's output after a late reply or a second init_ok.";
 
-pub(super) const AFTER_INVALID_OUTPUT: &str = "Maelstrom stops reading a node's output after an invalid line, \
+const AFTER_INVALID_OUTPUT: &str = "Maelstrom stops reading a node's output after an invalid line, \
     unless it only has a repeated field, no body, or a second message.";
 
 /// What Maelstrom does about a finding that is only a warning here.

@@ -47,7 +47,7 @@ impl Case {
         Options::of_scenario(ScenarioFile::new("scenario.toml", self.render()))
     }
 
-    pub(crate) fn render(&self) -> String {
+    pub fn render(&self) -> String {
         self.options.render_exactly(&self.scenario, self.seed)
     }
 

@@ -60,6 +60,8 @@ fn every_common_finding_has_a_subject() -> Result<(), Failed> {
     let names = source.split("= Finding(\"").skip(1).filter_map(|rest| rest.split('"').next());
     // A custom checker reports this about a run's faults, so no bug in a server causes it. `custom::faults` tests it.
     let names = names.filter(|name| *name != "vacuous");
+    // This one only qualifies a finding of the checker for keys. `flags::strict` tests it.
+    let names = names.filter(|name| *name != "missing-keys");
     let known = SUBJECTS.iter().flat_map(|subject| match &subject.symptom {
         Symptom::Invalid(names) => names,
         Symptom::Warning(name) => std::slice::from_ref(name),

@@ -90,7 +90,7 @@ pub const SUBJECTS: &[Subject] = &[
     // Each workload's own check.
     subject("echo", "echo", Bug::ChangesEchoes, Invalid(&["wrong-echoes"])),
     subject("ids", "unique-ids", Bug::SharesNothing, DUPLICATED_IDS),
-    subject("broadcast", "broadcast", Bug::SharesNothing, LOST).flags("--strict"),
+    subject("broadcast", "broadcast", Bug::SharesNothing, LOST),
     subject("set", "g-set", Bug::SharesNothing, LOST),
     subject("g_counter", "g-counter", Bug::SharesNothing, WRONG_SUMS),
     subject("pn_counter", "pn-counter", Bug::SharesNothing, WRONG_SUMS),
@@ -102,13 +102,13 @@ pub const SUBJECTS: &[Subject] = &[
     // A workload that the stages define themselves.
     subject("tickets", tickets::NAME, Bug::SharesNothing, Invalid(&["model-violation"])),
     // Bugs that need a fault.
-    subject("partition", "broadcast", Bug::NeverRetries, LOST).flags("--strict").fault("partition"),
+    subject("partition", "broadcast", Bug::NeverRetries, LOST).fault("partition"),
     subject("kill", "unique-ids", Bug::CountsInMemory, DUPLICATED_IDS).flags("--concurrency 10n").fault("kill"),
     subject("clock", "unique-ids", Bug::TrustsTheClock, DUPLICATED_IDS).flags("--time-limit 5").fault("clock"),
     // Findings whose evidence is easily lost in the output.
-    subject("altered_reply", "txn-list-append", Bug::MixesUpReplies, Invalid(&["altered-reply"])).flags("--key-count 2 --strict"),
+    subject("altered_reply", "txn-list-append", Bug::MixesUpReplies, Invalid(&["altered-reply"])).flags("--key-count 2"),
     subject("long_lists", "txn-list-append", Bug::CorruptsLongLists, Invalid(&["incompatible-order", "unwritten-value"]))
-        .flags("--key-count 1 --max-writes-per-key 256 --consistency-models read-committed --strict").evidence(&[CORRUPT_ELEMENT]),
+        .flags("--key-count 1 --max-writes-per-key 256 --consistency-models read-committed").evidence(&[CORRUPT_ELEMENT]),
     subject("claims", "unique-ids", Bug::ElectsItself, Invalid(&["conflicting-claims"])).flags("--liveness 2")
         .evidence(&["vote_granted:true"]),
     // The checks of every workload.
@@ -117,7 +117,7 @@ pub const SUBJECTS: &[Subject] = &[
     subject("liveness", "unique-ids", Bug::NeedsAllNodes, Invalid(&["no-progress"])).flags("--liveness 2"),
     subject("serving", "unique-ids", Bug::RejectsAtOneNode, Invalid(&["not-serving"])).flags("--must-serve every-node"),
     subject("overloaded", "echo", Bug::FloodsPeers, Invalid(&["overloaded"])).flags("--capacity 100 --recovery-time 2"),
-    subject("untested", "g-counter", Bug::RejectsAtOneNode, Warning("untested")),
+    subject("untested", "g-counter", Bug::RejectsAtOneNode, Warning("untested")).flags("--strict=false"),
     subject("disk", "txn-list-append", Bug::NeverCompacts, Invalid(&["disk-overhead"])).flags("--liveness 2 --max-disk-overhead 150"),
     subject("reads", "lin-kv", Bug::SavesOnReads, Invalid(&["writes-on-read"]))
         .flags("--concurrency 2n --read-fraction 0.5 --liveness 2 --write-free-reads"),
@@ -125,9 +125,9 @@ pub const SUBJECTS: &[Subject] = &[
         .flags("--liveness 2 --max-downtime 1000 --minority-links send-only").evidence(&["campaign"]),
     subject("target", "echo", Bug::SendsTooMuch, Invalid(&["missed-targets"])).flags("--max-msgs-per-op 10"),
     subject("malformed", "echo", Bug::OmitsFields, Invalid(&["malformed-replies"])),
-    subject("strict", "unique-ids", Bug::OmitsSomeIds, Invalid(&["malformed-replies"])).flags("--strict"),
+    subject("strict", "unique-ids", Bug::OmitsSomeIds, Invalid(&["malformed-replies"])),
+    subject("invalid_output", "echo", Bug::SendsToNobody, Invalid(&["invalid-output"])),
     // Valid runs that deserve a warning.
-    subject("invalid_output", "echo", Bug::SendsToNobody, Warning("invalid-output")),
     subject("unexpected", "echo", Bug::RepliesUnasked, Warning("unexpected-replies")),
     subject("rarely_served", "unique-ids", Bug::RejectsMost, Warning("rarely-served")).flags("--concurrency 10n --must-serve cluster"),
     subject("odd_reads", "broadcast", Bug::RepeatsValues, Warning("odd-reads")),

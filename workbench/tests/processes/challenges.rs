@@ -257,8 +257,8 @@ fn the_list_has_every_challenge_and_fits_a_terminal() {
 fn a_challenge_is_shown_with_its_flags_and_targets() {
     for (name, targets) in [
         ("unique-ids", "none"),
-        ("broadcast-3b", "--strict --must-serve every-node"),
-        ("raft-log", "--strict --liveness 5 --churn --consensus --max-bytes-per-op 2200"),
+        ("broadcast-3b", "--must-serve every-node"),
+        ("raft-log", "--liveness 5 --churn --consensus --max-bytes-per-op 2200"),
     ] {
         let (status, text) = workbench(&format!("challenges {name}"));
         assert_eq!(status, Some(0), "{text}");

@@ -78,7 +78,7 @@ fn a_conflict_between_processes_is_still_found_in_the_stored_run() {
 
 fn a_malformed_claim_is_reported() {
     for is_simulated in [false, true] {
-        scenario_of("claims", ONE_ECHO, is_simulated).run().ends(0, &["a claim in its log needs"]);
+        scenario_of("claims", ONE_ECHO, is_simulated).run().ends(1, &["a claim in its log needs"]);
     }
 }
 

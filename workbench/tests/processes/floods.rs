@@ -28,7 +28,7 @@ fn lines_are_counted(bytes: usize, megabytes: usize) {
     assert!(finished.memory < 100, "it took {} MB of memory", finished.memory);
     let lines = megabytes * 1_000_000 / bytes;
     let expected = format!("n0 printed {lines} lines that are not valid messages");
-    let finished = finished.ends(0, &[&expected]);
+    let finished = finished.ends(1, &[&expected]);
     files::check(&finished);
     assert_eq!(finished.json("results.json")["invalid-output"]["n0"]["count"], lines);
 }

@@ -127,7 +127,7 @@ fn only_its_own_page_may_use_the_lab() {
 
 fn a_servers_stdout_does_not_corrupt_the_labs_response() {
     let watch = Watch::start("prints");
-    watch.wait_for("valid");
-    assert_eq!(run(&watch)["verdict"]["kind"], "valid");
+    watch.wait_for("invalid");
+    assert_eq!(run(&watch)["verdict"]["kind"], "invalid");
     watch.end();
 }

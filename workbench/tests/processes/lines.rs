@@ -21,7 +21,7 @@ fn assert_reported(finished: Finished, reason: &str, line: &str) {
     let told = format!("n0 printed a line that is not a valid message: {reason}");
     assert!(finished.stderr.contains(&told), "\"{told}\" is not in:\n{}", finished.stderr);
     let summary = "Invalid output  n0 printed 1 line that is not a valid message";
-    let finished = finished.ends(0, &[summary, reason]);
+    let finished = finished.ends(1, &[summary, reason]);
     files::check(&finished);
     let fault = &finished.json("results.json")["invalid-output"]["n0"];
     assert_eq!(fault["count"], 1);
@@ -48,7 +48,7 @@ fn an_unreadable_reply_is_reported() {
     let line = format!(r#"{{"src":"n0","dest":"c1","body":{body}}}"#);
     let launcher = Launcher::of("prints").flags("-w echo --node-count 1").arguments([&*line]);
     let reason = "Bad replies     1 to echo: \"echo\" cannot be read: it is nested too deep";
-    launcher.run().ends(0, &[reason]);
+    launcher.run().ends(1, &[reason]);
 }
 
 fn trailing_text_and_repeated_fields_do_no_harm() {
@@ -57,7 +57,8 @@ fn trailing_text_and_repeated_fields_do_no_harm() {
     for (before, after, reason) in
         [("", " and so on", more), ("", r#"{"src":"n0"}"#, more), (r#""type":"error","#, "", twice)]
     {
-        let launcher = Launcher::of("writes").flags("-w echo --node-count 1 --availability total");
+        let launcher = Launcher::of("writes")
+            .flags("-w echo --node-count 1 --availability total --strict=false");
         let finished = launcher.arguments([before, after]).run();
         let told =
             finished.ends(0, &["every reply returned what was sent", "Invalid output ", reason]);

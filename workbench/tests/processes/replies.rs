@@ -31,7 +31,7 @@ fn replies_of_the_wrong_shape_are_listed() {
     ] {
         let expected = format!("Bad replies     2 to echo: {message}");
         let finished =
-            answered_with("echo", "echo", body).ends(0, &[&expected, "the first, from n0:"]);
+            answered_with("echo", "echo", body).ends(1, &[&expected, "the first, from n0:"]);
         let exception = &finished.json("results.json")["exceptions"]["exceptions"][0];
         assert_eq!(exception["count"], 2);
         assert_eq!(exception["message"], message);

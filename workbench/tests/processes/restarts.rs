@@ -73,7 +73,7 @@ const RULE: &str = "A restarted node can receive other messages before init";
 fn invalid_output_after_a_request_before_init_is_explained() {
     let finished = restart(&format!(r#"echo '{{"src":null}}'; {GENERATE_OK}"#), ":", 1.5);
     let finished = finished
-        .fails(0, &["n0 was restarted at 1.100 s, and received a message before init.", RULE]);
+        .fails(1, &["n0 was restarted at 1.100 s, and received a message before init.", RULE]);
     let summary = finished.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(
         summary.contains("(after a restart, the node received a message before init)"),

@@ -249,7 +249,8 @@ fn a_rejection_that_is_only_logged_reaches_the_summary_and_the_report() {
 }
 
 fn a_line_on_stdout_is_reported_and_does_not_change_the_run() {
-    const FLAGS: &str = "-w broadcast --node-count 2 --time-limit 1 --rate 10 --seed 1";
+    const FLAGS: &str =
+        "-w broadcast --node-count 2 --time-limit 1 --rate 10 --seed 1 --strict=false";
     const ADVICE: &str = "A node printed to stdout";
     if runner::system::skip_without_interception() {
         return;
@@ -293,7 +294,7 @@ fn a_run_in_which_no_restarted_node_answers_says_so() {
         let kills = "-w unique-ids --node-count 2 --time-limit 5 --rate 20 --faults kill --seed 1";
         simulation(&format!("test {kills} {flags}")).run()
     };
-    run("--concurrency 1n")
+    run("--concurrency 1n --must-serve none")
         .ends(0, &["may mislead", "No node answered a client both before a kill and after"]);
     assert!(!run("--concurrency 20n").ends(1, &["was killed at"]).stdout.contains("may mislead"));
 }
@@ -302,7 +303,7 @@ fn a_run_in_which_no_restarted_node_answers_says_so() {
 fn a_run_with_all_replies_between_two_kills_warns_that_restarts_were_not_tested() {
     let flags =
         "--node-count 1 --rate 100 --time-limit 15 --nemesis-interval 3 --nemesis kill --seed 2";
-    simulation(&format!("test -w unique-ids {flags}"))
+    simulation(&format!("test -w unique-ids --must-serve none {flags}"))
         .run()
         .ends(0, &["No node answered a client both before"]);
 }

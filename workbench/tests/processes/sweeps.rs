@@ -223,7 +223,10 @@ fn a_run_that_passes_when_it_runs_again_is_not_the_example() {
 fn warnings_of_valid_runs_are_counted() {
     let script =
         generator(r#"echo debug; n=$((n + 1)); reply '"type":"generate_ok","id":"'$$-$n'"'"#);
-    let finished = scripted("sweep", &script).flags(SHORT).flags("-w unique-ids --seeds 2").run();
+    let finished = scripted("sweep", &script)
+        .flags(SHORT)
+        .flags("-w unique-ids --seeds 2 --strict=false")
+        .run();
     ends(
         finished,
         Some(0),

@@ -41,7 +41,7 @@ crate::tests![
     a_checkpoint_whose_requests_have_merely_failed_is_shown_whole,
     a_round_stops_at_its_first_failing_seed,
     a_terminal_shows_a_failure_and_its_fix_on_clear_screens,
-    a_server_may_print,
+    a_server_that_prints_gets_a_report,
     a_simulation_that_does_not_finish_is_reported,
     a_run_without_a_verdict_says_why,
     flags_without_effect_on_watch_are_rejected,
@@ -622,9 +622,9 @@ fn a_storm_is_reported_at_once() {
     assert!(finished.stdout.contains("Some of the messages in flight"), "{}", finished.stdout);
 }
 
-fn a_server_may_print() {
+fn a_server_that_prints_gets_a_report() {
     let watch = Watch::start("prints");
-    let state = watch.wait_for("valid");
+    let state = watch.wait_for("invalid");
     assert!(state["report_version"].is_number(), "{state}");
     watch.end();
 }

@@ -13,7 +13,7 @@ use crate::table::{INCOMPLETE, LOST};
 /// so values count as lost only if that node is read last.
 #[test]
 fn the_read_that_started_last_decides_the_verdict() {
-    let flags = "-w broadcast --node-count 5 --time-limit 20 --rate 10";
+    let flags = "-w broadcast --node-count 5 --time-limit 20 --rate 10 --strict=false";
     let options: Options = flags.parse().expect("flags");
     let mut hidden = 0;
     for seed in 0..40 {

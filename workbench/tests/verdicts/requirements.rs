@@ -360,13 +360,13 @@ fn all() -> Vec<Requirement> {
     let challenge = "commit-record";
     let anomalies = "incompatible-order, lost-update, G0-realtime, G-single-item, lost-write";
     add(challenge, "Transactions are", unreplicated(), anomalies);
-    add(challenge, "Every request succeeds", rejects(), "never-ok, availability");
+    add(challenge, "Every request succeeds", rejects(), "availability");
     add(challenge, "hot key", one_key(), "hot-key-share");
 
     let challenge = "percolator";
     let anomalies = "incompatible-order, lost-update, G0, G-single-item, lost-write";
     add(challenge, "Transactions have", unreplicated(), anomalies);
-    add(challenge, "Every request succeeds", rejects(), "never-ok, availability");
+    add(challenge, "Every request succeeds", rejects(), "availability");
     // These two also fail a request when a message is lost.
     let (chatty, too_many) =
         (Program::of::<WastesTimestamps>(), "server-msgs-per-op, hot-key-share, availability");

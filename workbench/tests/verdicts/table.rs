@@ -424,6 +424,11 @@ fn row(
     Row { name, flags, program, outcome, findings }
 }
 
+/// The table lists Maelstrom's verdicts, unless a row's own flags say `--strict`.
+fn as_in_maelstrom(flags: &str) -> Options {
+    format!("--strict=false {flags}").parse().unwrap()
+}
+
 #[test]
 fn nodes_that_break_a_rule_are_invalid_and_the_results_say_why() {
     check(&invalid(), ENOUGH);
@@ -465,7 +470,7 @@ fn check_smallest_runs(rows: Vec<Row>, few: usize) {
     // Targets apply to a whole run, so a run that only misses a target isn't shrunk.
     let rows = rows.into_iter().filter(|row| row.findings != [MISSED_TARGETS]);
     for Row { name, flags, program, .. } in rows {
-        let options: Options = flags.parse().unwrap();
+        let options = as_in_maelstrom(flags);
         let is_invalid = |&seed: &u64| {
             results(&program, &options, seed).is_ok_and(|results| results.verdict == Invalid)
         };
@@ -505,6 +510,18 @@ fn unusual_but_correct_nodes_are_valid() {
 }
 
 #[test]
+fn unusual_but_correct_nodes_are_valid_by_default_too() {
+    // The rows without requests have wrong nodes.
+    for row in odd().into_iter().filter(|row| !row.flags.contains("--rate 0")) {
+        let options: Options = row.flags.parse().unwrap();
+        for seed in 0..ENOUGH {
+            let results = results(&row.program, &options, seed).unwrap();
+            assert_eq!(results.verdict, Valid, "{}: {:?}", row.name, results.findings());
+        }
+    }
+}
+
+#[test]
 #[ignore = "takes two minutes: for whoever changes a check"]
 fn the_whole_table_holds_with_all_its_seeds() {
     let rows = [invalid(), invalid_logs(), valid_yet(), without_verdict(), odd()];
@@ -540,7 +557,7 @@ impl Row {
     /// Also re-checks a run from its stored files, unless `stored` already has a run of that kind.
     /// Once per kind is enough, because this tests the files and not the node.
     fn check(&self, enough: u64, stored: &mut Vec<RunKind>) -> Result<(), String> {
-        let options: Options = self.flags.parse().map_err(|error| format!("{error}"))?;
+        let options = as_in_maelstrom(self.flags);
         let kind = (options.workload.name(), self.findings);
         let (mut as_said, mut others) = (0, vec![]);
         for seed in 0..SEEDS {

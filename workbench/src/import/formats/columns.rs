@@ -18,10 +18,12 @@ pub fn read<'a>(text: &'a str, notes: &mut Vec<String>) -> Result<Events<'a>, St
     // Jepsen's log repeats events as maps, in its warnings and its analysis. In any other log, a map is an event too.
     let repeats_events = text.contains("jepsen.");
     reader.read(text, repeats_events, |line| match columns(line) {
-        Some(event) => Line { events: vec![event], ..Line::default() },
+        Some(event) => ParsedLine { events: vec![event], ..ParsedLine::default() },
         None => match after_prefix(line) {
-            Some(event) => Line { events: vec![event], has_prefix: true, ..Line::default() },
-            None => Line { unread: vec![line], ..Line::default() },
+            Some(event) => {
+                ParsedLine { events: vec![event], has_prefix: true, ..ParsedLine::default() }
+            }
+            None => ParsedLine { unread: vec![line], ..ParsedLine::default() },
         },
     })?;
     if reader.events.all.is_empty() {
@@ -50,7 +52,7 @@ type ParsedEvent<'a> = Result<Fields<'a>, String>;
 
 /// What one line contains.
 #[derive(Default)]
-struct Line<'a> {
+struct ParsedLine<'a> {
     events: Vec<ParsedEvent<'a>>,
     has_prefix: bool,
     /// The parts of the line that belong to none of the events.
@@ -76,14 +78,14 @@ impl<'a> LineReader<'a> {
         &mut self,
         text: &'a str,
         repeats_events: bool,
-        parse: fn(&'a str) -> Line<'a>,
+        parse: fn(&'a str) -> ParsedLine<'a>,
     ) -> Result<(), String> {
         let mut may_continue = false;
         for (number, line) in (1..).zip(text.lines()) {
             if matches!(Parser::new(line).peek(), Ok(None)) {
                 continue;
             }
-            let Line { events, has_prefix, unread } = parse(line);
+            let ParsedLine { events, has_prefix, unread } = parse(line);
             let may_quote_map = repeats_events || may_continue && !self.is_log;
             let is_event =
                 |part: &&str| resembles_columns(part) || !may_quote_map && resembles_map(part);
@@ -218,8 +220,8 @@ fn after_prefix(line: &str) -> Option<ParsedEvent<'_>> {
 }
 
 /// Finds the EDN maps and JSON objects that have the type of an event, anywhere in a line of a log.
-fn logged_maps(line: &str) -> Line<'_> {
-    let mut found = Line { has_prefix: true, ..Line::default() };
+fn logged_maps(line: &str) -> ParsedLine<'_> {
+    let mut found = ParsedLine { has_prefix: true, ..ParsedLine::default() };
     let mut end = 0;
     for (start, _) in line.match_indices('{') {
         if start >= end

@@ -85,7 +85,7 @@ fn describes(operation: &Operation, key: &Json, told: &Json, is_ok: bool) -> boo
         "cas" => json!({"cas": {"from": argument[1][0], "to": argument[1][1]}}),
         _ => match &operation.answer {
             Some((_, Answer::One(Some(answer)))) => json!({ "read": answer[1] }),
-            _ => Json::Null,
+            _ => json!("read-nothing"),
         },
     };
     let ended = match (&operation.answer, &operation.failure) {
@@ -162,6 +162,9 @@ fn follows(
 
 /// The register's value after `action`, or `None` if the action is impossible on `held`.
 fn apply(action: &Json, held: &Json) -> Option<Json> {
+    if action == "read-nothing" {
+        return held.is_null().then_some(Json::Null);
+    }
     if let Some(read) = action.get("read") {
         return (read == held).then(|| held.clone());
     }

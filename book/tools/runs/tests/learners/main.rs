@@ -144,7 +144,7 @@ fn solutions(kinds: &[Is]) -> Vec<Solution> {
 fn sweep(program: &Program, options: &Options, seeds: RangeInclusive<u64>) -> Result<(), String> {
     let mut tally = Tally::default();
     for run in seeds.map(|seed| judge_seed(program, options, seed)) {
-        if !run.is_valid() {
+        if run.counts_against() {
             return Err(format!("seed {}: {}", run.seed, run.reason()));
         }
         tally.add(run);
@@ -167,7 +167,9 @@ impl Solution {
 
     fn first_failing(&self, seeds: impl Iterator<Item = u64>) -> Option<SeedOutcome> {
         let options = self.options();
-        seeds.map(|seed| judge_seed(&self.program, &options, seed)).find(|run| !run.is_valid())
+        seeds
+            .map(|seed| judge_seed(&self.program, &options, seed))
+            .find(SeedOutcome::counts_against)
     }
 
     /// Whether any of the `seeds` fails.
@@ -221,8 +223,9 @@ fn the_flags_that_chapters_suggest_find_bugs_that_the_challenges_miss() {
             _ => continue,
         };
         let options = wrong.options_with(more);
-        let is_found =
-            WATCHED.into_iter().any(|seed| !judge_seed(&wrong.program, &options, seed).is_valid());
+        let is_found = WATCHED
+            .into_iter()
+            .any(|seed| judge_seed(&wrong.program, &options, seed).counts_against());
         assert!(is_found, "{}", wrong.name());
     }
 }

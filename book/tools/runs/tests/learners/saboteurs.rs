@@ -224,7 +224,7 @@ fn unnoticed(seed: u64, step: usize, adjust: impl Fn(&mut Options)) -> String {
         adjust(&mut options);
         let (observed, seen) = sabotaged(&server, None);
         let outcome = judge_seed(&observed, &options, seed);
-        assert!(outcome.is_valid(), "{name} fails without a saboteur: {}", outcome.reason());
+        assert!(!outcome.counts_against(), "{name} fails without a saboteur: {}", outcome.reason());
         let kinds = seen.lock().kinds.clone();
         let all = saboteurs(&flags, &options, &kinds);
         for saboteur in all.into_iter().skip(index % step).step_by(step) {

@@ -21,7 +21,7 @@ const OLD_VOTES: &str = include_str!("old-votes.toml");
 fn the_failing_seed_shrinks_to_the_scenario_of_the_regression_test() {
     let (found, _, printed) = shrunk(&mutations::named("raft-old-votes"), SHRINK);
     keep("shrink-old-votes.txt", &printed);
-    let scenario = found.case.options.render_scenario(&found.case.scenario, found.case.seed);
+    let scenario = found.case.render();
     assert_eq!(scenario, OLD_VOTES);
 }
 

@@ -86,7 +86,7 @@ pub fn shrunk(program: &Program, command: &str) -> (Shrunk, JudgedRun, String) {
 fn shrinking_finds_what_the_pages_show() {
     let (found, _, printed) = shrunk(&five_tries(), SHRINK_FIVE_TRIES);
     keep("shrink-five-tries.txt", &printed);
-    let file = found.case.options.render_scenario(&found.case.scenario, found.case.seed);
+    let file = found.case.render();
     assert_eq!(file, LONG_PARTITION, "the page says that this file is what was found");
 }
 

@@ -16,6 +16,7 @@ mod ports;
 mod program;
 mod recorder;
 mod server_type;
+mod shared_static;
 #[cfg_attr(not(unix), path = "symbols_fallback.rs")]
 mod symbols;
 
@@ -48,7 +49,7 @@ use self::node_log::NodeLog;
 use self::ports::Wiring;
 pub use self::program::Program;
 use self::recorder::Recorder;
-pub use self::server_type::Static;
+pub use self::shared_static::Static;
 use super::{Backlogged, NodeEvent, RESTARTED, max_messages_at_once};
 use crate::cluster::disk_usage::DiskUsage;
 use crate::cluster::watchdog::Watchdog;

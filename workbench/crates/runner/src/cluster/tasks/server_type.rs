@@ -3,33 +3,16 @@
 
 use std::any::{TypeId, type_name};
 use std::collections::BTreeMap;
+use std::env;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard};
-use std::{env, fmt};
 
 use common::Mutex;
 
 use super::local_crates::local_crates;
+use super::shared_static::Static;
 use super::symbols::changeable_static;
 use crate::system::Uses;
-
-/// A mutable `static` or `thread_local!` that a server's nodes may use.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Static {
-    /// The variable's name.
-    Named(String),
-    /// The program has no symbols, so we must assume that it has such a variable.
-    Unknown,
-}
-
-impl fmt::Display for Static {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Static::Named(name) => write!(f, "the static {name}"),
-            Static::Unknown => f.write_str("any static that this stripped program may have"),
-        }
-    }
-}
 
 #[derive(Default)]
 pub struct ServerType {

@@ -5,7 +5,7 @@ use std::fs::File;
 use object::{Object, ObjectSection, ObjectSymbol, ReadCache, SectionKind};
 use rustc_demangle::demangle;
 
-use super::server_type::Static;
+use super::shared_static::Static;
 use crate::cluster::processes::reaper::this_program;
 
 /// Statics declared by `tracing` macros. We ignore them, because they only cache whether a log call is enabled.

@@ -1,4 +1,4 @@
-//! With `--strict`, a line on stdout that is not a valid message makes a run invalid.
+//! With `--strict`, invalid output makes a run invalid: a line on stdout that is not a message, or a malformed claim.
 //!
 //! The workbench skips such a line, so that it can still judge the rest of the run. Maelstrom usually stops reading.
 
@@ -24,11 +24,11 @@ impl Check for InvalidLines {
     }
 
     fn problem(&self) -> Option<(Finding, String)> {
-        let line = format!("{} printed a line that is not a valid message", self.node);
+        let line = format!("{} printed invalid output", self.node);
         Some((Finding::INVALID_OUTPUT, line))
     }
 
     fn row(&self) -> (&'static str, String) {
-        ("Protocol", "stdout is only for valid messages, so print other text to stderr".to_owned())
+        ("Protocol", "invalid output makes the run invalid (--strict)".to_owned())
     }
 }
