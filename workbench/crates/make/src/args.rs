@@ -2,10 +2,10 @@
 
 use crate::error::{MakeError, reject};
 use crate::goal::Variable::{
-    AllowedHost, Bench, Bin, Challenge, Draw, Faults, Flags, From, Maelstrom, Port, Scenario, Seed,
-    Stage,
+    AllowedHost, At, Bench, Bin, Challenge, Debugger, Draw, Faults, Flags, From, Maelstrom, Port,
+    Puzzle, Scenario, Seed, Stage,
 };
-use crate::goal::{AT, DEBUG, DEBUGGER, Goal, PUZZLE, Variable, variables_of};
+use crate::goal::{Goal, Variable};
 use crate::invocation::Invocation;
 use crate::shell;
 
@@ -27,13 +27,6 @@ impl MakeArgs<'_> {
     pub fn invocation(&self, goal: Goal) -> Result<Invocation, MakeError> {
         let mut invocation = Invocation::of(goal);
         for name in &self.names {
-            if *name == PUZZLE && self.goals.contains(&Goal::Lab.name()) {
-                invocation = invocation.with_puzzle(self.value(name).trim_ascii());
-                continue;
-            }
-            if [AT, DEBUGGER].contains(name) && self.goals.contains(&DEBUG) {
-                continue;
-            }
             let variable = self.with_effect(name)?;
             if *name != variable.name() && self.names.contains(&variable.name()) {
                 return reject(&format!(
@@ -54,8 +47,9 @@ impl MakeArgs<'_> {
 
     /// A note that lists the variables taken from the environment, because the user may have forgotten setting them.
     pub fn note(&self, goal: Goal) -> Option<String> {
-        let mut names: Vec<&str> =
-            self.inherited(goal).into_iter().map(Variable::environment_name).collect();
+        // The choice of debugger doesn't change the run.
+        let variables = self.inherited(goal).into_iter().filter(|variable| *variable != Debugger);
+        let mut names: Vec<&str> = variables.map(Variable::environment_name).collect();
         names.sort();
         let come = if names.len() == 1 { "comes" } else { "come" };
         let values: String =
@@ -63,7 +57,7 @@ impl MakeArgs<'_> {
         (!names.is_empty()).then(|| format!("{values}{come} from the environment"))
     }
 
-    pub(crate) fn value(&self, name: &str) -> String {
+    fn value(&self, name: &str) -> String {
         (self.environment)(name).unwrap_or_default()
     }
 
@@ -76,16 +70,11 @@ impl MakeArgs<'_> {
         let (mut command, mut taken) = ("make".to_owned(), String::new());
         for goal in &self.goals {
             command += &format!(" {goal}");
-            for &variable in variables_of(goal) {
+            for &variable in Goal::named(goal).takes() {
                 if Variable::named(name) == Some(variable) {
                     return Ok(variable);
                 }
                 taken += &format!(" {}=", variable.name());
-            }
-            if Goal::named(goal) == Goal::Lab {
-                taken += &format!(" {PUZZLE}=");
-            } else if *goal == DEBUG {
-                taken += &format!(" {AT}= {DEBUGGER}=");
             }
         }
         let taken = if taken.is_empty() { " no variables" } else { &taken };
@@ -111,7 +100,9 @@ impl MakeArgs<'_> {
         let is_overruled = match variable {
             _ if self.has(variable) => false,
             Port | AllowedHost => false,
-            _ if goal == Goal::Lab && self.names.contains(&PUZZLE) => true,
+            // An exported variable with so common a name is probably meant for another program.
+            Puzzle | At => true,
+            _ if goal == Goal::Lab && self.has(Puzzle) => true,
             Stage => self.has(Bin),
             // An exported seed or flag is probably meant for an experiment, and would change the verdict.
             _ if goal == Goal::Test => true,

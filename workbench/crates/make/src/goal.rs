@@ -25,6 +25,7 @@ named! {
     Goal {
         Run = "run",
         Simulate = "simulate",
+        Debug = "debug",
         Sweep = "sweep",
         Shrink = "shrink",
         Watch = "watch",
@@ -49,6 +50,7 @@ named! {
 named! {
     /// A make variable. A displayed command lists its variables in this order.
     Variable {
+        Puzzle = "PUZZLE",
         Stage = "MODULE",
         Bin = "BIN",
         From = "FROM",
@@ -59,6 +61,8 @@ named! {
         Draw = "DRAW",
         Seed = "SEED",
         Seeds = "SEEDS",
+        At = "AT",
+        Debugger = "DEBUGGER",
         Bench = "BENCH",
         Maelstrom = "MAELSTROM",
         Port = "PORT",
@@ -68,19 +72,6 @@ named! {
         FuzzSeconds = "FUZZ_SECONDS",
         FuzzTargets = "FUZZ_TARGETS",
     }
-}
-
-/// `make lab PUZZLE=…` selects a puzzle.
-pub(crate) const PUZZLE: &str = "PUZZLE";
-
-/// `make debug` is a [`Goal::Simulate`] in a debugger. It also takes `AT=` and `DEBUGGER=`.
-pub const DEBUG: &str = "debug";
-pub(crate) const AT: &str = "AT";
-pub(crate) const DEBUGGER: &str = "DEBUGGER";
-
-/// The variables of the goal with this name.
-pub(crate) fn variables_of(goal: &str) -> &'static [Variable] {
-    if goal == DEBUG { Goal::Simulate.takes() } else { Goal::named(goal).takes() }
 }
 
 impl Goal {
@@ -112,14 +103,25 @@ impl Goal {
                 &[Stage, Challenge, Seed, Flags, Faults, Scenario, Bin, Bench, Maelstrom, Draw]
             }
             Goal::Simulate => &[Stage, Challenge, Seed, Flags, Faults, Scenario, Draw],
+            Goal::Debug => &[Stage, Challenge, Seed, Flags, Faults, Scenario, Draw, At, Debugger],
             Goal::Shrink => &[Stage, Challenge, Seed, Flags, Faults, Scenario, Draw, Bin],
             Goal::Sweep => &[Stage, Challenge, Seed, Seeds, Flags, Faults, Scenario, Draw, Bin],
             Goal::Watch => {
                 &[Stage, Challenge, Seed, Seeds, Flags, Faults, Port, AllowedHost, Draw, Bin]
             }
-            Goal::Lab => {
-                &[Stage, Challenge, Seed, Seeds, Flags, Faults, Port, AllowedHost, Draw, Scenario]
-            }
+            Goal::Lab => &[
+                Stage,
+                Challenge,
+                Seed,
+                Seeds,
+                Flags,
+                Faults,
+                Port,
+                AllowedHost,
+                Draw,
+                Scenario,
+                Puzzle,
+            ],
             Goal::Progress => &[Seeds, Draw],
             Goal::Diff => &[Stage, From],
             Goal::Compare => &[Stage, From, Challenge, Seed, Seeds, Flags, Faults, Draw],

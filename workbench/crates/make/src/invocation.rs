@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::Path;
 
 use crate::goal::Variable::{Bin, Challenge, Draw, Faults, Flags, Scenario, Seed, Stage};
-use crate::goal::{Goal, PUZZLE, Variable};
+use crate::goal::{Goal, Variable};
 use crate::shell;
 
 /// A command such as `make simulate MODULE=echo SEED=1`. Its `Display` output can be pasted into a shell.
@@ -12,14 +12,13 @@ use crate::shell;
 pub struct Invocation {
     goal: Goal,
     values: [Option<String>; Variable::ALL.len()],
-    puzzle: Option<String>,
     other_words: Vec<String>,
 }
 
 impl Invocation {
     /// A command with this goal and no variables.
     pub fn of(goal: Goal) -> Invocation {
-        Invocation { goal, values: Default::default(), puzzle: None, other_words: vec![] }
+        Invocation { goal, values: Default::default(), other_words: vec![] }
     }
 
     /// Parses a command such as `make run MODULE=echo`. Returns `None` if `text` isn't a make command.
@@ -30,8 +29,6 @@ impl Invocation {
                 && let Some(variable) = Variable::named(name)
             {
                 read = read.with(variable, &value.replace("$$", "$"));
-            } else if let Some((PUZZLE, name)) = word.split_once('=') {
-                read = read.with_puzzle(name);
             } else if read.goal == Goal::Other && Goal::named(&word) != Goal::Other {
                 read.goal = Goal::named(&word);
             } else {
@@ -57,11 +54,6 @@ impl Invocation {
         self.values[variable as usize].as_deref().unwrap_or(default)
     }
 
-    /// The value of `PUZZLE=`, unless it is empty.
-    pub fn puzzle(&self) -> Option<&str> {
-        self.puzzle.as_deref().filter(|name| !name.is_empty())
-    }
-
     /// The words that are neither a goal nor a variable.
     pub fn other_words(&self) -> &[String] {
         &self.other_words
@@ -76,10 +68,6 @@ impl Invocation {
     pub fn with(mut self, variable: Variable, value: &str) -> Invocation {
         self.values[variable as usize] = Some(value.to_owned());
         self
-    }
-
-    pub(crate) fn with_puzzle(self, name: &str) -> Invocation {
-        Invocation { puzzle: Some(name.to_owned()), ..self }
     }
 
     /// Unsets a variable.
@@ -151,9 +139,6 @@ impl fmt::Display for Invocation {
         f.write_str(format!("make {}", self.goal.name()).trim_end())?;
         for word in &self.other_words {
             write!(f, " {}", shell::quoted(word))?;
-        }
-        if let Some(name) = self.puzzle() {
-            write!(f, " {PUZZLE}={}", shell::quoted(name.replace('$', "$$")))?;
         }
         for &variable in Variable::ALL {
             let Some(value) = self.get(variable) else { continue };

@@ -3,9 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use crate::goal::{AT, DEBUG, Goal, Variable};
+use crate::goal::{Goal, Variable};
 use crate::invocation::Invocation;
-use crate::shell;
 
 const FOLDER: &str = "target/failures";
 
@@ -27,16 +26,13 @@ pub fn forget(stage: &str) {
 
 /// A line with the `make debug` for the same run as `command`. It is empty unless that is a `make simulate`.
 pub fn debugging_advice(command: &str) -> String {
-    let Some(simulate) = simulation(command) else { return String::new() };
-    format!("To debug it: {}\n", simulate.to_string().replacen(Goal::Simulate.name(), DEBUG, 1))
+    debugging_advice_at(command, "")
 }
 
-/// Like [`debugging_advice`], with a `moment` at which to stop, such as `n1@2.392`.
+/// Like [`debugging_advice`], with a `moment` at which to stop, such as `n1@2.392`. An empty moment is omitted.
 pub fn debugging_advice_at(command: &str, moment: &str) -> String {
-    match debugging_advice(command).strip_suffix('\n') {
-        Some(advice) => format!("{advice} {AT}={}\n", shell::quoted(moment)),
-        None => String::new(),
-    }
+    let Some(simulate) = simulation(command) else { return String::new() };
+    format!("To debug it: {}\n", simulate.with_goal(Goal::Debug).with(Variable::At, moment))
 }
 
 pub(crate) fn read(root: &Path, stage: &str) -> Option<Invocation> {

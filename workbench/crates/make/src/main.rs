@@ -24,7 +24,7 @@ use workbench_make::course::Course;
 use workbench_make::recipe::{self, Builder, Context, LastStep};
 use workbench_make::workspace::StageCrate;
 use workbench_make::{
-    Build, DEBUG, Goal, Invocation, MakeArgs, MakeError, Pgo, Variable, Workspace, own_stage,
+    Build, Goal, Invocation, MakeArgs, MakeError, Pgo, Variable, Workspace, own_stage,
 };
 
 fn main() -> ExitCode {
@@ -65,7 +65,6 @@ fn follow_arguments() -> Result<LastStep, MakeError> {
         [flag, stage, call @ ..] if flag == "--assess" => {
             assess(workspace, stage, &Call::read(call)?)
         }
-        [goal, call @ ..] if goal == DEBUG => debug(workspace, &Call::read(call)?),
         [goal, call @ ..] => follow_goal(workspace, Goal::named(goal), &Call::read(call)?),
         [] => Err(not_from_makefile()),
     }
@@ -95,9 +94,10 @@ impl<'a> Call<'a> {
         Ok(Call { typed, folder: Path::new(folder), more_flags })
     }
 
-    fn context(&self, asked: &'a Invocation, workspace: &'a Workspace) -> Context<'a> {
+    fn context(&'a self, asked: &'a Invocation, workspace: &'a Workspace) -> Context<'a> {
         Context {
             asked,
+            typed: &self.typed,
             more_flags: self.more_flags,
             typed_in: self.folder,
             workspace,
@@ -128,16 +128,6 @@ fn follow_goal(workspace: &Workspace, goal: Goal, call: &Call) -> Result<LastSte
         print_stderr(&note);
     }
     Ok(last_step)
-}
-
-fn debug(workspace: &Workspace, call: &Call) -> Result<LastStep, MakeError> {
-    if let Some(note) = call.typed.note(Goal::Simulate) {
-        print_stderr(&note);
-    }
-    let asked = &call.typed.invocation(Goal::Simulate)?;
-    let workspace = &prepare_stages(workspace)?;
-    recipe::notes(asked, workspace).iter().for_each(|note| print_stderr(note));
-    recipe::debug(&call.context(asked, workspace), &call.typed)
 }
 
 /// `make test` has already followed its goal, so this prints no notes.

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::flags::take_flag;
+use crate::args::MakeArgs;
 use crate::build::{Build, Profile, simulation_of};
 use crate::error::{MakeError, one_of, reject};
 use crate::goal::Variable::{self, Bench, Bin, Challenge, From, Stage};
@@ -37,6 +38,8 @@ pub trait Builder {
 pub struct Context<'a> {
     /// The goal and its variables.
     pub asked: &'a Invocation,
+    /// What was typed after `make`. Unlike `asked`, it tells the command line from the environment.
+    pub typed: &'a MakeArgs<'a>,
     /// `FLAGS=`, as split by the shell.
     pub more_flags: &'a [String],
     /// The folder in which the command was typed. Under `make -C`, that is not the workspace.

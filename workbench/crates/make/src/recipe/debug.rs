@@ -7,25 +7,28 @@ use std::process::{Command, Stdio};
 use super::context::Context;
 use super::custom_workload;
 use super::runs::{BORROW_OR_COPY, last_flags, scenario_or_challenge, single_run};
-use crate::args::MakeArgs;
 use crate::error::{MakeError, reject};
-use crate::goal::Variable::{Challenge, Draw, Faults, Flags, Scenario, Seed};
-use crate::goal::{AT, DEBUGGER};
+use crate::goal::Variable::{At, Challenge, Debugger, Draw, Faults, Flags, Scenario, Seed};
 use crate::invocation::Invocation;
 use crate::{build, latest_failure, shell};
 
-pub(super) fn debug(make: &Context, typed: &MakeArgs) -> Result<Command, MakeError> {
+pub(super) fn debug(make: &Context) -> Result<Command, MakeError> {
     if make.asked.get(Seed).is_some() || make.asked.get(Scenario).is_some() {
-        return command(make, typed);
+        return command(make);
     }
-    let asked = &latest(make, typed)?;
+    let mut asked = latest(make)?;
+    for variable in [At, Debugger] {
+        asked = asked.with(variable, make.asked.get_or(variable, ""));
+    }
     let more_flags = &shell::words(asked.get_or(Flags, ""));
-    command(&Context { asked, more_flags, ..*make }, typed)
+    command(&Context { asked: &asked, more_flags, ..*make })
 }
 
-fn latest(make: &Context, typed: &MakeArgs) -> Result<Invocation, MakeError> {
+fn latest(make: &Context) -> Result<Invocation, MakeError> {
     let stage = make.stage()?;
-    if let Some(variable) = [Challenge, Flags, Faults, Draw].iter().find(|one| typed.has(**one)) {
+    if let Some(variable) =
+        [Challenge, Flags, Faults, Draw].iter().find(|one| make.typed.has(**one))
+    {
         let name = variable.name();
         return reject(&format!(
             "{name}= has no effect on the latest failure: choose a run with SEED="
@@ -39,12 +42,12 @@ fn latest(make: &Context, typed: &MakeArgs) -> Result<Invocation, MakeError> {
     })
 }
 
-fn command(make: &Context, typed: &MakeArgs) -> Result<Command, MakeError> {
+fn command(make: &Context) -> Result<Command, MakeError> {
     let stage = make.stage()?;
     let mut flags = scenario_or_challenge(make)?;
     flags.extend(last_flags(make, &single_run(make, make.asked)?));
     custom_workload::require_in(make, stage, BORROW_OR_COPY)?;
-    let debugger = find_debugger(typed.value(DEBUGGER).trim())?;
+    let debugger = find_debugger(make.asked.get_or(Debugger, ""))?;
 
     let own = make.workspace.stage_crate(stage);
     let mut command = Command::new(build::for_debugger(&own.package)?);
@@ -52,10 +55,7 @@ fn command(make: &Context, typed: &MakeArgs) -> Result<Command, MakeError> {
     if let Some(debugger) = debugger {
         command.arg("--debugger").arg(debugger);
     }
-    // An exported variable with so short a name is probably meant for another program.
-    if typed.names.contains(&AT) && !typed.value(AT).trim().is_empty() {
-        command.arg(format!("--at={}", typed.value(AT)));
-    }
+    command.args(make.asked.get(At).map(|moment| format!("--at={moment}")));
     command.args(flags);
     Ok(command)
 }
@@ -71,7 +71,7 @@ fn find_debugger(asked: &str) -> Result<Option<PathBuf>, MakeError> {
             vec![asked.trim_start_matches("rust-")]
         }
         _ => {
-            return reject(&format!("{DEBUGGER}={asked}: choose gdb, lldb, or the path of either"));
+            return reject(&format!("DEBUGGER={asked}: choose gdb, lldb, or the path of either"));
         }
     };
     let path = env::var_os("PATH").unwrap_or_default();
@@ -91,7 +91,7 @@ fn find_debugger(asked: &str) -> Result<Option<PathBuf>, MakeError> {
             debugger.display()
         ),
         None => format!(
-            "`make debug` needs {}, but found no such program. If it has another name, pass that as {DEBUGGER}=.",
+            "`make debug` needs {}, but found no such program. If it has another name, pass that as DEBUGGER=.",
             names.join(" or ")
         ),
     };

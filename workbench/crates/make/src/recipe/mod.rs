@@ -17,7 +17,6 @@ use std::process::Command;
 pub use self::context::{Builder, Context};
 use self::names::with_canonical_names;
 pub use self::names::{notes, stage_meant_by};
-use crate::args::MakeArgs;
 use crate::build::Profile;
 use crate::error::{MakeError, reject};
 use crate::goal::{Goal, Variable};
@@ -48,6 +47,7 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
         Goal::Watch if has_bin => start(processes::watch(make)?),
         Goal::Lab if puzzles::are_requested(make.asked) => start(puzzles::serve(make)?),
         Goal::Simulate => start(runs::simulate(make, &["test"], Profile::Dev)?),
+        Goal::Debug => start(debug::debug(make)?),
         Goal::Sweep => start(runs::sweep(make)?),
         Goal::Shrink => start(runs::simulate(make, &["shrink"], Profile::Dev)?),
         Goal::Watch | Goal::Lab => start(runs::watch(make)?),
@@ -72,12 +72,6 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
 pub fn assess(make: &Context) -> Result<LastStep, MakeError> {
     let make = &Context { asked: &with_canonical_names(make), ..*make };
     Ok(LastStep::Start(Box::new(runs::assess(make)?)))
-}
-
-/// The recipe of `make debug`.
-pub fn debug(make: &Context, typed: &MakeArgs) -> Result<LastStep, MakeError> {
-    let make = &Context { asked: &with_canonical_names(make), ..*make };
-    Ok(LastStep::Start(Box::new(debug::debug(make, typed)?)))
 }
 
 fn check_test(make: &Context) -> Result<(), MakeError> {

@@ -63,7 +63,7 @@ pub fn notes(asked: &Invocation, workspace: &Workspace) -> Vec<String> {
 fn note_on_checker(asked: &Invocation, workspace: &Workspace) -> Option<String> {
     if !matches!(
         asked.goal(),
-        Goal::Run | Goal::Simulate | Goal::Sweep | Goal::Shrink | Goal::Compare
+        Goal::Run | Goal::Simulate | Goal::Debug | Goal::Sweep | Goal::Shrink | Goal::Compare
     ) {
         return None;
     }

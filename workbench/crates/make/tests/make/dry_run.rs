@@ -44,22 +44,17 @@ impl Builder for DryRun {
 impl DryRun {
     /// The command that a line such as `make run MODULE=echo` would start, or the text it would print.
     pub fn follow(&self, folder: &Folder, line: &str) -> Result<String, MakeError> {
-        let asked = &with_typed(line, |typed, goal| typed.invocation(goal))?;
-        let more_flags = &shell::words(asked.get_or(Variable::Flags, ""));
-        let (workspace, typed_in) = (&folder.workspace(), &folder.path(""));
-        Ok(
-            match recipe::follow(&Context {
-                asked,
-                more_flags,
-                typed_in,
-                workspace,
-                builder: self,
-            })? {
+        with_typed(line, |typed, goal| {
+            let asked = &typed.invocation(goal)?;
+            let more_flags = &shell::words(asked.get_or(Variable::Flags, ""));
+            let (workspace, typed_in) = (&folder.workspace(), &folder.path(""));
+            let make = Context { asked, typed, more_flags, typed_in, workspace, builder: self };
+            Ok(match recipe::follow(&make)? {
                 LastStep::Start(command) => shown(&command),
                 LastStep::Print(text) => text,
                 LastStep::Nothing => String::new(),
-            },
-        )
+            })
+        })
     }
 }
 
