@@ -4,7 +4,7 @@
 //! A server with a [`Token`] also keeps out the other users of this machine.
 //!
 //! The only HTTP library used is httparse, the parser that hyper uses. Using hyper or axum would add several seconds to
-//! a user's first build, and the small server crates that we tried can't limit a body's size or a request's duration.
+//! a user's first build, and neither tiny_http nor oxhttp can limit a body's size or a request's duration.
 
 mod connection;
 mod guard;

@@ -1,7 +1,7 @@
 //! EDN, Clojure's data notation, in which Jepsen writes its histories. See <https://github.com/edn-format/edn>.
 //!
-//! Existing EDN libraries don't suit us: they either report no line numbers or reject what Clojure prints beyond the
-//! specification, such as the record `#jepsen.history.Op{…}` and the address in `#object[Foo 0x1b2c "…"]`.
+//! The parser is our own, because `clojure-reader` 0.7 rejects `##Inf`, `\u` escapes and large integers. It also reads what
+//! Clojure prints beyond the specification, such as `#jepsen.history.Op{…}` and the address in `#object[Foo 0x1b2c "…"]`.
 
 mod atoms;
 mod parser;
