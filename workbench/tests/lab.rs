@@ -92,7 +92,7 @@ fn any_scenario_gives_the_same_run_in_the_lab() {
 }
 
 #[test]
-fn clock_steps_and_idle_clients_survive_the_lab() {
+fn every_kind_of_fault_and_idle_clients_survive_the_lab() {
     if runner::system::skip_without_interception() {
         return;
     }
@@ -104,6 +104,13 @@ steps = [
   { at = 0, clock = "n2", offset = 1.5 },
   { at = 0, worker = 250, op = "broadcast" },
   { at = 0.5, clock = "n1", offset = -0.25, drift = 0.01 },
+  { at = 0.5, hold = "n1 -> n0", sent-before = 0.75, until = 2 },
+  { at = 0.5, reconfigure = "n0 n1", node = "n1", grace-period = 0.25 },
+  { at = 0.5, kill = "n2" },
+]
+
+messages = [
+  { from = "n0", to = "n1", nth = 1, duplicated = true, duplicate-latency = 900 },
 ]
 "#;
     let opened = Experiment::read(ScenarioFile::new("file", text)).unwrap();
@@ -181,7 +188,6 @@ fn invalid_or_oversized_experiments_are_rejected() {
     let of = |steps: &[Json]| json!({"run": experiment(steps)});
     for (question, words) in [
         (with("node-count", "26"), "has 26 nodes, and the lab takes at most 25"),
-        (with("clock-steps", "[{}]"), "cannot read this experiment's clock steps"),
         (with("final-read", "601"), "has 601 seconds"),
         (with("store", "elsewhere"), "a scenario has no key `store`"),
         (with("seed = 1\nloss", "1"), "a scenario has no key"),

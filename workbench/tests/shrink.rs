@@ -12,7 +12,8 @@ use workbench::shrink::{Case, Effort, FailureKind, MAX_RUNS, Shrunk, shrink, sto
 use workbench::simulation::judge_run;
 use world::checker::{Finding, Verdict};
 use world::error::Error;
-use world::plan::scenario::{Action, ScenarioFile, Step};
+use world::plan::scenario::ScenarioFile;
+use world::plan::step::{Action, Step};
 
 fn shrunk(flags: &str, seed: u64) -> Result<Shrunk, Error> {
     shrink(

@@ -20,7 +20,7 @@ pub fn check_cluster(options: &Options) -> Result<(), Error> {
 }
 
 pub fn check_scenario(scenario: &Scenario) -> Result<(), Error> {
-    at_most(MAX_STEPS, scenario.step_count() + scenario.faults.places().count(), "steps")?;
+    at_most(MAX_STEPS, scenario.steps.len() + scenario.message_faults.places().count(), "steps")?;
     let end = scenario.final_time.unwrap_or(scenario.end());
     at_most(MAX_SECONDS, end.seconds().ceil() as usize, "seconds")
 }

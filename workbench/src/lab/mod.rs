@@ -7,7 +7,6 @@
 
 mod conflict;
 mod experiment;
-mod extra_steps;
 mod limits;
 mod promise;
 mod question;

@@ -3,6 +3,7 @@
 use world::error::Error;
 use world::plan::reconfigurations::reconfigurations;
 use world::plan::scenario::Scenario;
+use world::plan::step::StepKind;
 use world::plan::{Draw, Plan};
 use world::text::counted;
 use world::time::Time;
@@ -25,12 +26,12 @@ impl Options {
         seed: u64,
     ) -> Plan {
         let Some(initial) = self.added().initial_members else { return plan };
-        plan.with_reconfigurations(reconfigurations(draw, initial, faults, self.latency, seed))
+        plan.with_faults(&reconfigurations(draw, initial, faults, self.latency, seed))
     }
 
     pub(super) fn check_membership(&self, scenario: Option<&Scenario>) -> Result<(), Error> {
         let (initial, nodes) = (self.added().initial_members, self.nodes.count());
-        let has_steps = scenario.is_some_and(|scenario| !scenario.reconfigurations().is_empty());
+        let has_steps = scenario.is_some_and(|scenario| scenario.has(StepKind::Reconfiguration));
         let is_random = scenario.is_none() && self.drawing != Drawing::Done;
         let why = match initial {
             Some(initial) if initial > nodes => format!(

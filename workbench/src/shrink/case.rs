@@ -10,7 +10,8 @@ use world::names::NodeNames;
 use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use world::network::partition::Partition;
 use world::plan::generator::Assignment;
-use world::plan::scenario::{Action, FaultKind, Scenario, ScenarioFile, Step, TimedStep};
+use world::plan::scenario::{Scenario, ScenarioFile};
+use world::plan::step::{Action, Step, StepKind};
 use world::record::recording::Recording;
 use world::text::{counted, joined};
 use world::time::Time;
@@ -53,15 +54,20 @@ impl Case {
 
     /// The scenario's operations, in order.
     pub fn operations(&self) -> Vec<Step> {
-        self.scenario.steps.iter().filter(|step| is_operation(step)).cloned().collect()
+        self.scenario.steps_of(StepKind::Operation).cloned().collect()
+    }
+
+    /// The operations and the steps of the spans, in order. This omits standalone faults, which have their own passes.
+    pub(super) fn main_steps(&self) -> impl Iterator<Item = &Step> {
+        self.scenario.steps.iter().filter(|step| !step.kind().is_standalone())
     }
 
     /// The request of the step at this index, or `None` if that step is not an operation.
     pub fn request(&self, index: usize) -> Option<Request> {
-        match &self.scenario.steps[index].action {
-            Action::Operation { f, value, .. } => Some(Request { f, value: value.clone() }),
-            Action::Partition(_) | Action::Heal | Action::Nodes(_) => None,
-        }
+        let Action::Operation { f, value, .. } = &self.scenario.steps[index].action else {
+            return None;
+        };
+        Some(Request { f, value: value.clone() })
     }
 
     /// Replaces the argument of the operation at this index.
@@ -76,47 +82,56 @@ impl Case {
     /// The partitions with their heals, in order, followed by the node faults.
     pub fn spans(&self) -> Vec<Span> {
         let mut spans: Vec<Span> = vec![];
-        let mut of_nodes = vec![];
-        for step in &self.scenario.steps {
-            match &step.action {
-                Action::Operation { .. } => {}
-                Action::Nodes(_) => of_nodes.push(vec![step.clone()]),
-                Action::Partition(_) => spans.push(vec![step.clone()]),
-                Action::Heal => match spans.last_mut() {
-                    Some(span) if span.len() == 1 => span.push(step.clone()),
-                    // This heal has no partition to end.
-                    _ => spans.push(vec![step.clone()]),
-                },
+        for step in self.scenario.steps_of(StepKind::Partition) {
+            match spans.last_mut() {
+                Some(span) if step.action == Action::Heal && span.len() == 1 => {
+                    span.push(step.clone())
+                }
+                // A partition, or a heal that has no partition to end.
+                _ => spans.push(vec![step.clone()]),
             }
         }
-        [spans, of_nodes].concat()
+        let is_other =
+            |step: &&Step| !matches!(step.kind(), StepKind::Operation | StepKind::Partition);
+        spans.extend(self.main_steps().filter(is_other).map(|step| vec![step.clone()]));
+        spans
     }
 
-    /// Replaces the steps with these operations and spans.
+    /// Replaces the operations and the spans, and keeps the standalone faults.
     pub fn with(&self, operations: &[Step], spans: &[Span]) -> Case {
-        let mut steps: Vec<Step> = spans.iter().flatten().cloned().collect();
-        steps.extend(operations.iter().cloned());
+        let standalone = self.scenario.steps.iter().filter(|step| step.kind().is_standalone());
         // The sort is stable, so a fault stays ahead of an operation at the same moment.
-        steps.sort_by_key(|step| step.at);
-        self.with_steps(steps)
+        let steps = standalone.chain(spans.iter().flatten()).chain(operations);
+        self.with_steps(steps.cloned()).renumbered()
     }
 
-    /// Replaces the steps, and renumbers the partitions from 0. In a workload like `broadcast`, the values that clients
-    /// submit are also renumbered from 0.
-    pub fn with_steps(&self, mut steps: Vec<Step>) -> Case {
-        let started = steps.iter_mut().filter_map(|step| match &mut step.action {
-            Action::Partition(partition) => Some(partition),
-            Action::Operation { .. } | Action::Heal | Action::Nodes(_) => None,
-        });
-        started.enumerate().for_each(|(number, partition)| partition.number = number);
+    /// Replaces all steps. They needn't be in time order.
+    pub fn with_steps(&self, steps: impl IntoIterator<Item = Step>) -> Case {
+        let scenario = self.scenario.with_steps(steps);
+        Case { options: self.options.clone(), seed: self.seed, scenario }
+    }
+
+    /// Keeps only the steps for which `is_kept` is true.
+    pub(super) fn filtered(&self, is_kept: impl Fn(&Step) -> bool) -> Case {
+        self.with_steps(self.scenario.steps.iter().filter(|step| is_kept(step)).cloned())
+    }
+
+    /// Renumbers the partitions from 0. In a workload like `broadcast`, also renumbers the values that clients submit.
+    pub fn renumbered(mut self) -> Case {
         let handing_over = self.options.workload().values().map(|values| values.f);
-        let values = steps.iter_mut().filter_map(|step| match &mut step.action {
-            Action::Operation { f, value, .. } if Some(*f) == handing_over => Some(value),
-            _ => None,
-        });
-        values.enumerate().for_each(|(number, value)| *value = Some(number.into()));
-        let scenario = Scenario { steps, ..self.scenario.clone() };
-        Case { scenario, ..self.clone() }
+        let (mut partitions, mut values) = (0, 0);
+        for step in &mut self.scenario.steps {
+            if let Action::Partition(partition) = &mut step.action {
+                partition.number = partitions;
+                partitions += 1;
+            } else if let Action::Operation { f, value, .. } = &mut step.action
+                && Some(*f) == handing_over
+            {
+                *value = Some(values.into());
+                values += 1;
+            }
+        }
+        self
     }
 
     /// Assigns each operation to a fixed node, instead of to a worker (one of the concurrent clients).
@@ -160,14 +175,20 @@ impl Case {
     /// Makes all operations between two consecutive faults simultaneous. Each such group moves to the time of its first
     /// operation if `is_early` is set, and to the time of its last operation otherwise.
     pub(super) fn with_bursts(&self, is_early: bool) -> Case {
-        let mut case = self.clone();
-        for burst in
-            case.scenario.steps.chunk_by_mut(|one, next| is_operation(one) && is_operation(next))
-        {
-            let time = burst[if is_early { 0 } else { burst.len() - 1 }].at;
-            burst.iter_mut().for_each(|step| step.at = time);
-        }
-        case
+        self.with_edited_main_steps(|steps| {
+            for burst in steps.chunk_by_mut(|one, next| one.is_operation() && next.is_operation()) {
+                let time = burst[if is_early { 0 } else { burst.len() - 1 }].at;
+                burst.iter_mut().for_each(|step| step.at = time);
+            }
+        })
+    }
+
+    /// Applies `edit` to the [main steps](Case::main_steps).
+    pub(super) fn with_edited_main_steps(&self, edit: impl FnOnce(&mut [Step])) -> Case {
+        let (standalone, mut steps): (Vec<Step>, Vec<Step>) =
+            self.scenario.steps.iter().cloned().partition(|step| step.kind().is_standalone());
+        edit(&mut steps);
+        self.with_steps(steps.into_iter().chain(standalone))
     }
 
     /// Removes a node, and gives its operations to the next node. Returns `None` if the cluster would be left without
@@ -182,9 +203,13 @@ impl Case {
         }
         let nodes = removal.remaining_names(&self.options.nodes)?;
 
-        let timeline = self.scenario.timeline().into_iter();
-        let steps = timeline.filter_map(|step| removal.renumber_step(step, &nodes));
-        let mut case = self.with_message_faults_after(removal).with_timeline(steps);
+        let steps = self.scenario.steps.iter().cloned();
+        let mut case =
+            self.with_steps(steps.filter_map(|step| removal.renumber_step(step, &nodes)));
+        let faults = self.scenario.message_faults.iter();
+        case.scenario.message_faults = faults
+            .filter_map(|(place, fault)| Some((removal.renumber_message(place)?, fault)))
+            .collect();
         case.rename_nodes(nodes, |node| removal.new_index_or_heir(node));
         case.options.added_mut().initial_members = initial_members;
 
@@ -206,43 +231,18 @@ impl Case {
         })
     }
 
-    /// Removes the faults of messages from or to the removed node, and renumbers the nodes in the others.
-    fn with_message_faults_after(&self, removal: NodeRemoval) -> Case {
-        let faults = &self.scenario.faults;
-        let renumbered = faults
-            .iter()
-            .filter_map(|(place, fault)| Some((removal.renumber_message(place)?, fault)));
-        let mut case = self.with_faults(renumbered);
-        for old_place in faults.places() {
-            if let Some(new_place) = removal.renumber_message(old_place) {
-                case.scenario
-                    .faults
-                    .set_duplicate_latency(new_place, faults.duplicate_latency(old_place));
-            }
-        }
-        case
-    }
-
-    /// Replaces all timed steps. Unlike `with_steps`, this includes clock faults and faults that hold back messages.
-    pub(super) fn with_timeline(&self, steps: impl IntoIterator<Item = TimedStep>) -> Case {
-        Case { scenario: self.scenario.clone().with_timeline(steps), ..self.clone() }
-    }
-
     /// Maps the times of all steps. `time` must preserve their order.
     pub(super) fn retimed(&self, time: impl Fn(Time) -> Time) -> Case {
-        self.with_timeline(
-            self.scenario.timeline().into_iter().filter_map(|step| step.retimed(&time)),
-        )
+        self.with_steps(self.scenario.steps.iter().filter_map(|step| step.clone().retimed(&time)))
     }
 
-    /// Splits the timeline in two: the steps for faults of this `kind`, and all other steps.
-    pub(super) fn split_off(&self, kind: FaultKind) -> (Vec<TimedStep>, Vec<TimedStep>) {
-        self.scenario.timeline().into_iter().partition(|step| step.fault_kind() == Some(kind))
+    /// Splits the steps in two: the steps of this `kind`, and all others.
+    pub(super) fn split_off(&self, kind: StepKind) -> (Vec<Step>, Vec<Step>) {
+        self.scenario.steps.iter().cloned().partition(|step| step.kind() == kind)
     }
 
-    pub(super) fn without(&self, kind: FaultKind) -> Case {
-        let case = self.with_timeline(self.split_off(kind).1);
-        case.with_steps(case.scenario.steps.clone())
+    pub(super) fn without(&self, kind: StepKind) -> Case {
+        self.filtered(|step| step.kind() != kind).renumbered()
     }
 
     /// Like [`Case::without_node`], but also removes the node's operations.
@@ -258,11 +258,11 @@ impl Case {
     }
 
     fn with_operations_of(&self, is_kept: impl Fn(usize) -> bool) -> Case {
-        let steps = self.scenario.steps.iter().filter(|step| match step.action {
+        let case = self.filtered(|step| match step.action {
             Action::Operation { assignment: Assignment::Node(node), .. } => is_kept(node),
             _ => true,
         });
-        self.with_steps(steps.cloned().collect())
+        case.renumbered()
     }
 
     /// Renames the nodes to `n0`, `n1`, …
@@ -304,7 +304,7 @@ impl Case {
 
     /// Turns random loss and duplication off, and adds these message faults instead.
     pub fn with_faults_by_name(&self, faults: MessageFaults) -> Case {
-        let mut case = self.with_faults(self.scenario.faults.iter().chain(faults.iter()));
+        let mut case = self.with_faults(self.scenario.message_faults.iter().chain(faults.iter()));
         (case.options.loss, case.options.duplicate) = (0.0, 0.0);
         case
     }
@@ -316,12 +316,16 @@ impl Case {
     ) -> Case {
         let used: IndexSet<_> =
             faults.places().chain(delays.iter().map(|delay| delay.place)).collect_compact();
-        self.with_faults(self.scenario.faults.iter().filter(|(place, _)| used.contains(place)))
+        self.with_faults(
+            self.scenario.message_faults.iter().filter(|(place, _)| used.contains(place)),
+        )
     }
 
     /// Replaces the message faults.
     pub fn with_faults(&self, faults: impl Iterator<Item = (MessagePlace, MessageFault)>) -> Case {
-        Case { scenario: self.scenario.clone().with_message_faults(faults), ..self.clone() }
+        let mut case = self.clone();
+        case.scenario.message_faults = faults.collect();
+        case
     }
 
     /// Lets the seed choose the order of the final operations.
@@ -362,17 +366,16 @@ impl Case {
     /// Removes the heal at this index. Returns `None` for any other step.
     pub fn without_heal(&self, index: usize) -> Option<Case> {
         let mut steps = self.scenario.steps.clone();
-        (steps.remove(index).action == Action::Heal).then(|| self.with_steps(steps))
+        (steps.remove(index).action == Action::Heal).then(|| self.with_steps(steps).renumbered())
     }
 
     /// Describes the size: `1 operation, 2 nodes and 1 partition`. A liveness check adds its own requests, and may add a
     /// partition. So this names the check, and never says `0 operations`.
     pub fn size(&self) -> String {
-        let timed = FaultKind::ALL.iter().map(|&kind| {
-            let steps = self.split_off(kind).0;
-            (steps.iter().filter(|step| !step.is_recovery()).count(), kind.noun())
+        let timed = StepKind::FAULTS.iter().map(|&kind| {
+            (self.scenario.steps_of(kind).filter(|step| step.starts_fault()).count(), kind.noun())
         });
-        let all = || self.scenario.faults.iter().map(|(_, fault)| fault);
+        let all = || self.scenario.message_faults.iter().map(|(_, fault)| fault);
         let faulty = all().filter(|fault| fault.is_lost || fault.is_duplicated).count();
         let faults =
             timed.chain([(faulty, "message fault"), (all().count() - faulty, "slow message")]);
@@ -416,11 +419,11 @@ impl NodeRemoval {
     }
 
     /// The removed node's faults disappear, but its operations go to the next node. `nodes` are the remaining names.
-    fn renumber_step(self, step: TimedStep, nodes: &NodeNames) -> Option<TimedStep> {
-        if step.is_fault() {
-            step.renumbered(nodes, |node| self.new_index(node))
-        } else {
+    fn renumber_step(self, step: Step, nodes: &NodeNames) -> Option<Step> {
+        if step.is_operation() {
             step.renumbered(nodes, |node| Some(self.new_index_or_heir(node)))
+        } else {
+            step.renumbered(nodes, |node| self.new_index(node))
         }
     }
 
@@ -443,11 +446,6 @@ impl NodeRemoval {
 fn has_effect(span: &Span) -> bool {
     match &span[0].action {
         Action::Partition(partition) => partition.pairs().next().is_some(),
-        Action::Nodes(_) => true,
-        Action::Operation { .. } | Action::Heal => false,
+        action => *action != Action::Heal,
     }
-}
-
-pub(super) fn is_operation(step: &Step) -> bool {
-    matches!(step.action, Action::Operation { .. })
 }

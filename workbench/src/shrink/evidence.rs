@@ -88,7 +88,7 @@ pub fn message_faults(run: &FinishedRun) -> MessageFaults {
     let faults = messages.into_iter().filter_map(|(_, is_duplicated, (src, dest), is_lost)| {
         let nth = sent.entry((src, dest)).or_default();
         *nth += u64::from(!is_duplicated);
-        let fault = MessageFault { is_lost, is_duplicated, latency: None };
+        let fault = MessageFault { is_lost, is_duplicated, ..MessageFault::default() };
         (is_lost || is_duplicated).then_some((MessagePlace { src, dest, nth: *nth }, fault))
     });
     faults.collect()

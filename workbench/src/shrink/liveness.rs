@@ -11,7 +11,7 @@ use std::time::Duration;
 use world::checker::Finding;
 use world::plan::generator::Assignment;
 use world::plan::node_faults::NodeFault;
-use world::plan::scenario::{Action, FaultKind, Step};
+use world::plan::step::{Action, Step, StepKind};
 use world::record::history::{History, Value};
 use world::record::liveness::probes;
 use world::record::membership::MembershipHistory;
@@ -117,10 +117,10 @@ impl Case {
             .last()
             .map_or(start, |step| step.at + Duration::from_millis(1))
             .max(start + check.length());
-        let steps = self.scenario.steps.iter().cloned().chain(faults).chain(later);
         // The new steps make the scenario longer. End all earlier faults by `faults_end`, so they don't affect these
         // steps.
-        let mut case = self.retimed(|time| time.min(faults_end)).with_steps(steps.collect());
+        let earlier = self.retimed(|time| time.min(faults_end)).scenario.steps;
+        let mut case = self.with_steps(earlier.into_iter().chain(faults).chain(later)).renumbered();
         case.scenario.time_limit = Some(end);
         case.scenario.final_time.take_if(|time| *time <= end);
         case.options.remove_liveness_check();
@@ -177,7 +177,7 @@ impl Case {
     /// Whether the liveness check makes the only partitions. A correct server may then rely on getting no request while
     /// it is isolated. For example, the primary of an asynchronous backup would acknowledge a write that is then lost.
     pub(super) fn is_partitioned_only_by_checks(&self) -> bool {
-        self.options.added().liveness.is_some() && self.split_off(FaultKind::Partition).0.is_empty()
+        self.options.added().liveness.is_some() && !self.scenario.has(StepKind::Partition)
     }
 
     /// Whether a request may go to a node that can't reach any other node.
@@ -185,10 +185,7 @@ impl Case {
         /// A partition that starts in the same tick of the timers as a request may drop that request's messages.
         const TICK: Duration = Duration::from_millis(1);
         let steps = &self.scenario.steps;
-        let changes: Vec<&Step> = steps
-            .iter()
-            .filter(|step| matches!(step.action, Action::Partition(_) | Action::Heal))
-            .collect();
+        let changes: Vec<&Step> = self.scenario.steps_of(StepKind::Partition).collect();
         steps.iter().any(|step| {
             let Action::Operation { assignment, .. } = step.action else { return false };
             let latest = changes.iter().rfind(|change| change.at < step.at + TICK);

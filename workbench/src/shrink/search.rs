@@ -6,6 +6,7 @@ use std::time::Duration;
 use world::compact::IndexMap;
 use world::error::Error;
 use world::network::delays::Delay;
+use world::plan::step::StepKind;
 use world::record::history::History;
 use world::record::recording::Recording;
 use world::time::Time;
@@ -81,7 +82,7 @@ impl<J: Judge> Search<J> {
     /// can't show a lost write.
     pub(super) fn is_pointless(&self, case: &Case) -> bool {
         let is_idle = |case: &Case| {
-            case.operations().is_empty() && case.scenario.reconfigurations().is_empty()
+            case.operations().is_empty() && !case.scenario.has(StepKind::Reconfiguration)
         };
         match self.failure {
             _ if self.max_outage.is_some_and(|max| case.longest_outage() > max) => true,

@@ -72,7 +72,7 @@ impl Judge for Simulator<'_> {
     }
 
     fn count_copy(&mut self, base: &Case) {
-        self.spend(base.scenario.steps.len() / STEPS_PER_OPERATION);
+        self.spend(base.main_steps().count() / STEPS_PER_OPERATION);
     }
 
     fn attempt(&mut self, case: &Case, delays: &[Delay]) -> Attempt {

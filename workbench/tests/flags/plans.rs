@@ -6,7 +6,7 @@ use std::time::Duration;
 use workbench::Stage;
 use workbench::options::Options;
 use world::plan::generator::Assignment;
-use world::plan::scenario::{Action, Step};
+use world::plan::step::{Action, Step};
 use world::record::outages::Verb;
 
 use super::{rejection, run};
@@ -60,10 +60,10 @@ fn flags_after_draw_stay_fixed() {
 #[test]
 fn churn_uses_only_the_faults_of_the_nemesis() {
     let kind = |step: Step| match step.action {
-        Action::Operation { .. } => None,
         Action::Partition(_) => Some("partition"),
         Action::Heal => Some("heal"),
         Action::Nodes(fault) => Some(fault.verb.name()),
+        _ => None,
     };
     for (nemesis, expected) in [
         ("partition", &["partition"][..]),

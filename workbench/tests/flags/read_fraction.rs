@@ -4,7 +4,7 @@ use known_bad::registers::KeysInMemory;
 use known_bad::transactions::at_service::InLinKv;
 use workbench::options::Options;
 use world::checker::Verdict;
-use world::plan::scenario::Action;
+use world::plan::step::Action;
 use world::record::history::Value;
 use world::workload::Results;
 

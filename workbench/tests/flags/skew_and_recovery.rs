@@ -1,7 +1,7 @@
 //! `--clock-skew` and `--recovery-time`: what they change in a plan.
 
 use workbench::options::Options;
-use world::plan::scenario::{Scenario, TimedStep};
+use world::plan::step::{Action, Step};
 use world::time::Time;
 
 fn options(flags: &str) -> Options {
@@ -14,18 +14,17 @@ fn skew_gives_each_clock_one_offset_within_the_limit_and_changes_nothing_else() 
         return;
     }
     let plan = options("--clock-skew 100").whole_plan(1).unwrap();
-    let steps = plan.clock_steps();
-    assert!(steps.iter().map(|step| step.node).eq(0..20));
-    assert!(steps.iter().all(|step| step.at == Time::ZERO && step.error.drift() == 0.0));
-    let offsets = || steps.iter().map(|step| step.error.offset());
+    let (clocks, others) = plan.steps.split_at(20);
+    let mut offsets = vec![];
+    for (node, Step { at, action }) in clocks.iter().enumerate() {
+        let Action::Clock(change) = action else { panic!("{action:?}") };
+        assert_eq!((*at, change.node, change.error.drift()), (Time::ZERO, node, 0.0));
+        offsets.push(change.error.offset());
+    }
+    let offsets = || offsets.iter().copied();
     assert!(offsets().all(|offset| offset.abs() <= 0.1));
     assert!(offsets().any(|offset| offset < -0.05) && offsets().any(|offset| offset > 0.05));
-
-    let actions = |plan: &Scenario| {
-        let is_clock = |step: &TimedStep| matches!(step, TimedStep::Clock(_));
-        plan.timeline().into_iter().filter(|step| !is_clock(step)).collect::<Vec<_>>()
-    };
-    assert_eq!(actions(&plan), actions(&options("").whole_plan(1).unwrap()));
+    assert_eq!(others, options("").whole_plan(1).unwrap().steps);
 }
 
 #[test]

@@ -10,7 +10,8 @@ use world::names::NodeNames;
 use world::network::faults::MessageFault;
 use world::network::partition::Partition;
 use world::plan::generator::Assignment;
-use world::plan::scenario::{Action, Scenario, ScenarioFile, Step};
+use world::plan::scenario::{Scenario, ScenarioFile};
+use world::plan::step::{Action, Step};
 use world::time::Time;
 use world::workload::WorkloadKind;
 
@@ -68,12 +69,15 @@ fn scenario() -> impl Strategy<Value = Scenario> {
         let faults = faults.into_iter().map(|((src, dest, nth), (lost, twice, millis))| {
             let latency = millis.filter(|_| !lost).map(Duration::from_millis);
             let is_duplicated = !lost && (twice || latency.is_none());
-            (place(src, dest, nth), MessageFault { is_lost: lost, is_duplicated, latency })
+            (
+                place(src, dest, nth),
+                MessageFault { is_lost: lost, is_duplicated, latency, duplicate_latency: None },
+            )
         });
         let time_limit = is_limited.then(|| Time::from_nanos(1_000_000_000_001));
         Scenario {
             steps,
-            faults: faults.collect(),
+            message_faults: faults.collect(),
             time_limit,
             final_time: None,
             final_order: None,

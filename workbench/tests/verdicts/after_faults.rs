@@ -103,9 +103,9 @@ fn rejects_at_n1(server: Program) -> Program {
 fn after(fault: &str, flags: &str) -> Options {
     let options: Options =
         format!("--node-count 4 --rate 60 --time-limit 2 {flags}").parse().unwrap();
-    let steps = options.whole_plan(1).unwrap().timeline().into_iter();
+    let steps = options.whole_plan(1).unwrap().steps.into_iter();
     let later = steps.filter_map(|step| step.retimed(|time| time + FIRST_OPERATION));
-    let text = options.render_scenario(&Scenario::from_timeline(later), 1);
+    let text = options.render_scenario(&Scenario::new(later), 1);
     let text = text.replacen("steps = [", &format!("steps = [{fault}"), 1);
     Options::of_scenario(ScenarioFile::new("scenario", text)).unwrap()
 }

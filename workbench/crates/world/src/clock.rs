@@ -3,8 +3,6 @@
 use std::fmt;
 use std::time::Duration;
 
-use crate::time::Time;
-
 const NANOS_PER_SECOND: f64 = 1e9;
 const MILLION: i64 = 1_000_000;
 
@@ -65,20 +63,12 @@ impl fmt::Display for ClockError {
     }
 }
 
-/// A change to a node's wall clock. The new error lasts until the node's next clock step, even if the node restarts.
+/// A change to a node's wall clock. The new error lasts until the next change, even if the node restarts. A change at
+/// time zero applies from the node's start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ClockStep {
-    /// When the clock changes. A step at time zero applies from the node's start.
-    pub at: Time,
+pub struct ClockChange {
     /// The node's index.
     pub node: usize,
     /// The clock's error from then on.
     pub error: ClockError,
-}
-
-impl ClockStep {
-    /// Creates a step that sets the clock error of `node` at time `at`.
-    pub fn new(at: Time, node: usize, error: ClockError) -> ClockStep {
-        ClockStep { at, node, error }
-    }
 }

@@ -16,26 +16,15 @@
 
 use std::time::Duration;
 
-use crate::time::Time;
-
 /// A planned request for a new set of members.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reconfiguration {
-    /// When the request is first sent.
-    pub at: Time,
     /// The new members, in ascending order.
     pub members: Vec<usize>,
     /// The node to which the request is sent first.
     pub node: usize,
     /// How long the removed nodes keep running after the acknowledgement.
     pub grace_period: Duration,
-}
-
-impl Reconfiguration {
-    /// A request that is sent to the first node, and has no grace period.
-    pub fn new(at: Time, members: Vec<usize>) -> Reconfiguration {
-        Reconfiguration { at, members, node: 0, grace_period: Duration::ZERO }
-    }
 }
 
 /// A node's relation to the cluster. A node goes through these states in order, though it may skip some.

@@ -14,27 +14,6 @@ const withSetting = (experiment, name, value) => {
 
 const withSteps = (experiment, steps) => ({ ...experiment, steps: steps.toSorted((one, other) => one.at - other.at) });
 
-/** In the page, these are steps like any other. The server keeps all steps of each kind in a setting. */
-const STEP_SETTINGS = Object.entries({ clock: "clock-steps", hold: "holds", reconfigure: "reconfigurations" });
-
-const isExperiment = (value) => Array.isArray(value?.settings) && Array.isArray(value.steps);
-
-/** An experiment as the server takes it. Any other value is unchanged. */
-const toServer = (value) => STEP_SETTINGS.reduce((experiment, [kind, name]) => {
-  const moved = isExperiment(experiment) ? experiment.steps.filter((step) => step.do === kind) : [];
-  if (!moved.length) return experiment;
-  const steps = experiment.steps.filter((step) => step.do !== kind);
-  return withSetting({ ...experiment, steps }, name, JSON.stringify(moved.filter((step) => !step.off)));
-}, value);
-
-/** The reverse of `toServer`. */
-const fromServer = (value) => STEP_SETTINGS.reduce((experiment, [kind, name]) => {
-  const text = isExperiment(experiment) && settingOf(experiment, name);
-  if (!text) return experiment;
-  const moved = JSON.parse(text).map((step) => ({ ...step, do: kind }));
-  return withSteps(withSetting(experiment, name), [...moved, ...experiment.steps]);
-}, value);
-
 /** A message has one step at most, and a moment has one change of members at most. */
 const withStep = (experiment, step) => {
   const isSameChange = (other) => step.do === "reconfigure" && other.do === step.do && other.at === step.at;
@@ -64,10 +43,7 @@ const puzzleAllows = (puzzle, step) =>
   (puzzle.allows?.(step) ?? true) && !puzzle.start.steps.some((fixed) => isSameMessage(fixed, step));
 
 /** A puzzle's experiment with the player's steps added. */
-const inPuzzle = (puzzle, steps) => {
-  const start = fromServer(puzzle.start);
-  return withSteps(start, [...start.steps.map((step) => ({ ...step, fixed: true })), ...steps]);
-};
+const inPuzzle = ({ start }, steps) => withSteps(start, [...start.steps.map((step) => ({ ...step, fixed: true })), ...steps]);
 
 /**
  * The experiment of a link, in a puzzle. A link can hold anything, such as an earlier version of the puzzle. If it has
@@ -77,7 +53,8 @@ const linkedInPuzzle = (puzzle, linked) => {
   const startOf = ({ settings, steps }) => JSON.stringify([
     // A late step removes these two.
     settings.filter(([name]) => name !== "time-limit" && name !== "final-read"),
-    steps.filter((step) => step.fixed),
+    // The order of a step's keys means nothing.
+    steps.filter((step) => step.fixed).map((step) => Object.keys(step).sort().map((key) => [key, step[key]])),
   ]);
   const own = linked.steps.filter((step) => !step.fixed);
   const isByTheRules = startOf(linked) === startOf(inPuzzle(puzzle, []))
@@ -113,6 +90,16 @@ const packLink = async (experiment) => {
   return LINK + text.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 };
 
+/** A link may list the latencies of second copies in a setting. This moves each latency into its message's step. */
+const upgradeLink = (experiment) => {
+  const latencies = JSON.parse(settingOf(experiment, "duplicate-latencies") ?? "[]");
+  const steps = experiment.steps.map((step) => {
+    const entry = latencies.find(([from, to, nth]) => step.duplicated && isSameMessage(step, { from, to, nth }));
+    return entry ? { ...step, duplicate_latency: entry[3] } : step;
+  });
+  return withSteps(withSetting(experiment, "duplicate-latencies"), steps);
+};
+
 /** Throws if the link is damaged or too large. The server checks the rest. */
 const unpackLink = async (hash) => {
   const text = atob(hash.slice(LINK.length).replaceAll("-", "+").replaceAll("_", "/"));
@@ -122,5 +109,5 @@ const unpackLink = async (hash) => {
   });
   const packed = new Blob([Uint8Array.from(text, (letter) => letter.charCodeAt(0))]).stream();
   const experiment = await new Response(packed.pipeThrough(new DecompressionStream("deflate")).pipeThrough(limit)).json();
-  return withSteps(experiment, experiment.steps);
+  return upgradeLink(experiment);
 };

@@ -12,7 +12,6 @@ use world::error::Error;
 use world::names::NodeNames;
 use world::network::Distribution::{Constant, Exponential, Spiky};
 use world::plan::churn::churn;
-use world::plan::scenario::TimedStep;
 use world::plan::{Draw, Plan};
 use world::random;
 
@@ -105,9 +104,8 @@ pub(super) fn plan(options: &Options, draw: &Draw, seed: u64) -> Result<Plan, Er
         )));
     }
     let scenario = churn(draw, gap, &options.outage_kinds(), options.session().as_mut(), seed);
-    let is_fault = |step: &TimedStep| step.is_fault() && !step.is_recovery();
     let faults: Vec<_> =
-        scenario.timeline().into_iter().filter(is_fault).map(|step| step.at()).collect();
+        scenario.steps.iter().filter(|step| step.starts_fault()).map(|step| step.at).collect();
     Ok(options.with_reconfigurations(
         Plan::written(&scenario, options.workers(), seed),
         draw,

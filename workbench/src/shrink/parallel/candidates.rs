@@ -97,8 +97,7 @@ impl<'a> Candidates<'a> {
         let Some(end) = failure_time(self.run).filter(|_| !failure.is_after_faults()) else {
             return vec![];
         };
-        let steps = base.scenario.steps.iter().take_while(|step| step.at <= end + MARGIN);
-        let cut = base.with_steps(steps.cloned().collect()).with_default_ends();
+        let cut = base.filtered(|step| step.at <= end + MARGIN).renumbered().with_default_ends();
         if cut.scenario.steps.len() == base.scenario.steps.len() || self.search.is_pointless(&cut) {
             return vec![];
         }

@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use world::network::faults::{MessageFaults, MessagePlace};
 use world::plan::generator::Assignment;
-use world::plan::scenario::{Action, DEFAULT_SEED, Step};
+use world::plan::scenario::DEFAULT_SEED;
+use world::plan::step::{Action, Step};
 use world::record::outages::Verb;
 use world::time::Time;
 
@@ -38,7 +39,9 @@ pub fn from_clue(case: &Case, clue: &Clue, message_faults: &MessageFaults) -> Ve
         if let Some(partition) = partition_at(case, clue.at) {
             let partitioned = with(&[vec![Step { at: first, ..partition.clone() }]]).spaced();
             let node = partitioned.involved_nodes()[0];
-            guesses.extend(partitioned.with_one_cut_off(0, node).map(|case| case.with_nodes(2)));
+            let mut indices = 0..partitioned.scenario.steps.len();
+            let cut_off = indices.find_map(|index| partitioned.with_one_cut_off(index, node));
+            guesses.extend(cut_off.map(|case| case.with_nodes(2)));
             guesses.push(partitioned);
         }
         guesses.extend(kill_after(case, first).map(|kill| with(&[vec![kill.clone()]]).spaced()));

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use world::plan::scenario::{Action, DEFAULT_SEED, Step, render};
+use world::plan::scenario::{DEFAULT_SEED, render};
+use world::plan::step::{Action, Step, StepKind};
 use world::time::Time;
 
 use crate::options::Concurrency;
-use crate::shrink::case::{Case, is_operation};
+use crate::shrink::case::Case;
 
 /// How long a real node may need to handle a request. A fault within this time races with the node's messages, so the
 /// outcome may differ between runs.
@@ -45,17 +46,17 @@ pub fn is_simpler(case: &Case, other: &Case) -> bool {
 impl Size {
     pub fn of(case: &Case) -> Size {
         let Case { options, seed, scenario } = case;
-        let operations = scenario.steps.iter().filter(|step| is_operation(step)).count();
+        let operations = scenario.steps_of(StepKind::Operation).count();
         let heals = scenario.steps.iter().filter(|step| step.action == Action::Heal).count();
         let is_random =
             [options.loss > 0.0, options.duplicate > 0.0, options.conditions().draws_latencies()];
         Size {
             has_liveness_check: options.liveness_check(*seed).is_some(),
             operations,
-            faults: scenario.step_count() - operations - heals,
+            faults: scenario.steps.len() - operations - heals,
             nodes: options.nodes.count(),
             random_conditions: count_true(is_random),
-            message_faults: scenario.faults.iter().count(),
+            message_faults: scenario.message_faults.iter().count(),
         }
     }
 }
@@ -78,7 +79,7 @@ impl Clutter {
         ];
         let text = render(&[], scenario, &options.nodes);
         Clutter {
-            has_tight_timing: has_tight_timing(&scenario.steps),
+            has_tight_timing: has_tight_timing(case),
             unpinned: scenario.steps.iter().zip(&pinned).filter(|(step, at)| step != at).count(),
             settings: count_true(settings),
             end: scenario.end(),
@@ -97,8 +98,9 @@ pub fn has_concurrent_operations(case: &Case) -> bool {
 }
 
 /// Whether a fault starts or ends within [`MARGIN`] after an operation.
-fn has_tight_timing(steps: &[Step]) -> bool {
+fn has_tight_timing(case: &Case) -> bool {
+    let steps: Vec<&Step> = case.main_steps().collect();
     steps.windows(2).any(|pair| {
-        is_operation(&pair[0]) && !is_operation(&pair[1]) && pair[1].at.since(pair[0].at) < MARGIN
+        pair[0].is_operation() && !pair[1].is_operation() && pair[1].at.since(pair[0].at) < MARGIN
     })
 }

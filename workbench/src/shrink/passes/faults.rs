@@ -1,7 +1,7 @@
 //! The shrinking passes that remove and simplify partitions, kills, pauses, and faults of individual messages.
 
 use world::network::faults::{MessageFault, MessagePlace};
-use world::plan::scenario::FaultKind;
+use world::plan::step::StepKind;
 
 use crate::options::Options;
 use crate::shrink::judge::Judge;
@@ -13,17 +13,16 @@ impl<J: Judge> Search<J> {
     pub fn drop_kinds_of_faults(&mut self) -> Result<(), Over> {
         self.keep_if_fails(self.best.with_faults(std::iter::empty()))?;
         // Try to remove the simplest kinds last. If several kinds can each cause the failure, the simplest one remains.
-        for &kind in FaultKind::ALL.iter().rev() {
+        for &kind in StepKind::FAULTS.iter().rev() {
             self.keep_if_fails(self.best.without(kind))?;
         }
         Ok(())
     }
 
-    /// Removes faults of one kind, such as clock faults. Each fault must be a single step in the scenario.
-    /// For partitions, kills and pauses, use `drop_spans` instead.
-    pub fn drop_steps_of(&mut self, kind: FaultKind) -> Result<(), Over> {
+    /// Removes standalone faults of one kind, such as clock faults. `drop_spans` removes the other faults.
+    pub fn drop_steps_of(&mut self, kind: StepKind) -> Result<(), Over> {
         let (case, (steps, others)) = (self.best.clone(), self.best.split_off(kind));
-        minimize(steps, |left| self.keep_if_fails(case.with_timeline([left, &others].concat())))
+        minimize(steps, |left| self.keep_if_fails(case.with_steps([left, &others].concat())))
             .map(drop)
     }
 
@@ -39,7 +38,7 @@ impl<J: Judge> Search<J> {
     pub fn drop_faults_with_some_seed(&mut self) -> Result<(), Over> {
         const FEW: usize = 12;
         let (spans, places) =
-            (self.best.spans().len(), Vec::from_iter(self.best.scenario.faults.places()));
+            (self.best.spans().len(), Vec::from_iter(self.best.scenario.message_faults.places()));
         if !(2..=FEW).contains(&(spans + places.len())) {
             return Ok(());
         }
@@ -49,7 +48,8 @@ impl<J: Judge> Search<J> {
             self.keep_if_fails_with_some_seed(self.best.with(&self.best.operations(), &spans))?;
         }
         for place in places {
-            let others = self.best.scenario.faults.iter().filter(|(other, _)| *other != place);
+            let others =
+                self.best.scenario.message_faults.iter().filter(|(other, _)| *other != place);
             self.keep_if_fails_with_some_seed(self.best.with_faults(others))?;
         }
         Ok(())
@@ -86,7 +86,8 @@ impl<J: Judge> Search<J> {
     /// Removes faults that affect individual messages.
     pub fn drop_faults(&mut self) -> Result<(), Over> {
         let case = self.best.clone();
-        let faults: Vec<(MessagePlace, MessageFault)> = case.scenario.faults.iter().collect();
+        let faults: Vec<(MessagePlace, MessageFault)> =
+            case.scenario.message_faults.iter().collect();
         minimize(faults, |left| self.keep_if_fails(case.with_faults(left.iter().copied())))?;
         Ok(())
     }
@@ -94,11 +95,13 @@ impl<J: Judge> Search<J> {
     /// Moves each message fault to an earlier message on its link. The bug may then need fewer earlier operations.
     pub fn move_faults(&mut self) -> Result<(), Over> {
         const EARLIEST: u64 = 8;
-        let faults: Vec<(MessagePlace, MessageFault)> = self.best.scenario.faults.iter().collect();
+        let faults: Vec<(MessagePlace, MessageFault)> =
+            self.best.scenario.message_faults.iter().collect();
         for (place, fault) in faults {
             let case = self.best.clone();
             let moved = |nth| {
-                let others = case.scenario.faults.iter().filter(|(other, _)| *other != place);
+                let others =
+                    case.scenario.message_faults.iter().filter(|(other, _)| *other != place);
                 case.with_faults(others.chain([(MessagePlace { nth, ..place }, fault)]))
             };
             self.keep_first_that_fails((1..place.nth.min(EARLIEST)).map(moved))?;

@@ -145,7 +145,7 @@ impl<J: Judge> Search<J> {
         }
         loop {
             let case = self.best.clone();
-            thin_out(case.scenario.faults.iter().collect(), |left| {
+            thin_out(case.scenario.message_faults.iter().collect(), |left| {
                 self.keep_if_fails(case.with_faults(left.iter().copied()))
             })?;
             self.thin_out_steps()?;

@@ -25,12 +25,14 @@ impl Case {
     /// Replaces the scenario's explicit latencies with `delays`.
     pub(crate) fn with_delays(&self, delays: &[Delay]) -> Case {
         let mut case = self.clone();
-        case.scenario.faults.set_latencies(delays.iter().map(|delay| (delay.place, delay.latency)));
+        case.scenario
+            .message_faults
+            .set_latencies(delays.iter().map(|delay| (delay.place, delay.latency)));
         case
     }
 
     fn with_latency_of(&self, place: MessagePlace, latency: Duration) -> Case {
-        let faults = self.scenario.faults.iter();
+        let faults = self.scenario.message_faults.iter();
         self.with_faults(faults.map(|(other, fault)| match other == place {
             true => (place, MessageFault { latency: Some(latency), ..fault }),
             false => (other, fault),

@@ -1,6 +1,6 @@
 //! The shrinking passes that remove and simplify the operations of a failing run.
 
-use world::plan::scenario::Step;
+use world::plan::step::Step;
 
 use crate::shrink::case::Span;
 use crate::shrink::judge::Judge;
@@ -21,7 +21,7 @@ impl<J: Judge> Search<J> {
     /// time, so long stretches can often be removed at once. That is far faster than one pass per kind of step.
     pub fn thin_out_steps(&mut self) -> Result<(), Over> {
         const MANY: usize = 500;
-        if !self.is_time_expensive || self.best.scenario.steps.len() > MANY {
+        if !self.is_time_expensive || self.best.main_steps().count() > MANY {
             return Ok(());
         }
         let operations = self.best.operations().into_iter().map(|operation| vec![operation]);

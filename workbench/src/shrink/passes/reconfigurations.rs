@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use world::checker::Finding;
 use world::membership::Reconfiguration;
-use world::plan::scenario::{Action, FaultKind, Step, TimedStep};
+use world::plan::step::{Action, Step, StepKind};
 use world::time::Time;
 
 use crate::shrink::case::Case;
@@ -16,19 +16,35 @@ use crate::shrink::search::{Over, Search};
 const UNITS: [i64; 3] = [1_000, 100, 10];
 
 impl Case {
-    /// Edits the reconfiguration at this index, but never moves it before the previous one.
+    /// The reconfigurations, in order.
+    fn reconfigurations(&self) -> Vec<Reconfiguration> {
+        let changes = self.scenario.steps.iter().filter_map(|step| match &step.action {
+            Action::Reconfigure(change) => Some(change.clone()),
+            _ => None,
+        });
+        changes.collect()
+    }
+
+    /// Edits the reconfiguration at this index.
     fn with_edited_reconfiguration(
         &self,
         index: usize,
         edit: impl Fn(&mut Reconfiguration),
     ) -> Case {
-        let mut steps = self.scenario.reconfigurations().to_vec();
-        edit(&mut steps[index]);
-        steps[index].at = steps[index].at.max(steps[index.saturating_sub(1)].at);
-        let others = self.split_off(FaultKind::Reconfiguration).1;
-        self.with_timeline(
-            others.into_iter().chain(steps.into_iter().map(TimedStep::Reconfiguration)),
-        )
+        let (mut steps, others) = self.split_off(StepKind::Reconfiguration);
+        if let Action::Reconfigure(change) = &mut steps[index].action {
+            edit(change);
+        }
+        self.with_steps([steps, others].concat())
+    }
+
+    /// Rounds a reconfiguration's time down to a multiple of `unit` milliseconds, but never moves it before the
+    /// previous reconfiguration.
+    fn with_earlier_reconfiguration(&self, index: usize, unit: i64) -> Case {
+        let (mut steps, others) = self.split_off(StepKind::Reconfiguration);
+        let earliest = index.checked_sub(1).map_or(Time::ZERO, |before| steps[before].at);
+        steps[index].at = Time::from_millis(steps[index].at.millis() / unit * unit).max(earliest);
+        self.with_steps([steps, others].concat())
     }
 }
 
@@ -43,10 +59,10 @@ impl<J: Judge> Search<J> {
         const LATENCY: Duration = Duration::from_millis(20);
         const MOMENTS: u32 = 40;
         const FEW: usize = 3;
-        let steps = self.best.scenario.reconfigurations().to_vec();
+        let changes = self.best.reconfigurations();
         let needs_operations = !self.failure.is_after_faults()
             && self.failure != FailureKind::Found(Finding::CONFLICTING_CLAIMS);
-        if steps.is_empty() || needs_operations || self.best.scenario.step_count() <= FEW {
+        if changes.is_empty() || needs_operations || self.best.scenario.steps.len() <= FEW {
             return Ok(());
         }
         let mut quiet = self
@@ -57,19 +73,20 @@ impl<J: Judge> Search<J> {
         let options = &mut quiet.options;
         (options.latency, options.latency_dist, options.latency_until) = (LATENCY, None, None);
         let members = options.added().initial_members.unwrap_or(options.nodes.count());
-        let with = |step: &Reconfiguration, cut_off: Option<(usize, u32)>| {
-            let mut step = step.clone();
-            (step.at, step.node) = (START, cut_off.map_or(0, |(node, _)| node));
-            let case = quiet.with_timeline([TimedStep::Reconfiguration(step)]);
-            let Some((node, moment)) = cut_off else { return case };
-            let action = Action::Partition(case.cutting_off(node, 0));
-            case.with_steps(vec![Step { at: START + LATENCY * moment, action }])
+        let with = |change: &Reconfiguration, cut_off: Option<(usize, u32)>| {
+            let node = cut_off.map_or(0, |(node, _)| node);
+            let action = Action::Reconfigure(Reconfiguration { node, ..change.clone() });
+            let partition = cut_off.map(|(node, moment)| Step {
+                at: START + LATENCY * moment,
+                action: Action::Partition(quiet.cutting_off(node, 0)),
+            });
+            quiet.with_steps([Step { at: START, action }].into_iter().chain(partition))
         };
         let cuts = (0..MOMENTS)
             .flat_map(|moment| (0..members.min(FEW)).map(move |node| Some((node, moment))));
         let cuts = std::iter::once(None).chain(cuts);
         self.keep_first_that_fails(
-            cuts.flat_map(|cut| steps.iter().take(FEW).map(move |step| with(step, cut))),
+            cuts.flat_map(|cut| changes.iter().take(FEW).map(move |change| with(change, cut))),
         )
     }
 
@@ -77,10 +94,10 @@ impl<J: Judge> Search<J> {
     /// changes the failure to `NO_PROGRESS`.
     fn drop_stalled_reconfiguration(&mut self) -> Result<(), Over> {
         let no_progress = FailureKind::Found(Finding::NO_PROGRESS);
-        let (mut steps, others) = self.best.split_off(FaultKind::Reconfiguration);
+        let (mut steps, others) = self.best.split_off(StepKind::Reconfiguration);
         if self.failure == FailureKind::Found(Finding::STALLED_RECONFIGURATION) && steps.len() > 1 {
             steps.pop();
-            let case = self.best.with_timeline([steps, others].concat());
+            let case = self.best.with_steps([steps, others].concat());
             if self.attempt(case.clone(), &[])? == Some(no_progress) {
                 self.switch_to(case, no_progress);
             }
@@ -91,7 +108,7 @@ impl<J: Judge> Search<J> {
     /// Removes as many reconfigurations as possible. Then tries default settings and rounder times for the rest.
     pub fn simplify_reconfigurations(&mut self) -> Result<(), Over> {
         if self.best.options.added().initial_members.is_none()
-            && self.best.scenario.reconfigurations().is_empty()
+            && !self.best.scenario.has(StepKind::Reconfiguration)
         {
             return Ok(());
         }
@@ -99,26 +116,25 @@ impl<J: Judge> Search<J> {
         // plan to use the nodes that were actually contacted.
         self.keep_if_fails(self.best.with_operations_as(&self.invocations))?;
         self.drop_stalled_reconfiguration()?;
-        self.drop_steps_of(FaultKind::Reconfiguration)?;
-        for index in 0..self.best.scenario.reconfigurations().len() {
+        self.drop_steps_of(StepKind::Reconfiguration)?;
+        for index in 0..self.best.reconfigurations().len() {
+            self.keep_if_fails(self.best.with_edited_reconfiguration(index, |change| {
+                change.grace_period = Duration::ZERO
+            }))?;
             self.keep_if_fails(
-                self.best
-                    .with_edited_reconfiguration(index, |step| step.grace_period = Duration::ZERO),
+                self.best.with_edited_reconfiguration(index, |change| change.node = 0),
             )?;
-            self.keep_if_fails(self.best.with_edited_reconfiguration(index, |step| step.node = 0))?;
-            for member in self.best.scenario.reconfigurations()[index].members.clone() {
-                self.keep_if_fails(self.best.with_edited_reconfiguration(index, |step| {
-                    if step.members.len() > 1 {
-                        step.members.retain(|other| *other != member);
+            for member in self.best.reconfigurations()[index].members.clone() {
+                self.keep_if_fails(self.best.with_edited_reconfiguration(index, |change| {
+                    if change.members.len() > 1 {
+                        change.members.retain(|other| *other != member);
                     }
                 }))?;
             }
             let case = self.best.clone();
-            self.keep_first_that_fails(UNITS.map(|unit| {
-                case.with_edited_reconfiguration(index, |step| {
-                    step.at = Time::from_millis(step.at.millis() / unit * unit)
-                })
-            }))?;
+            self.keep_first_that_fails(
+                UNITS.map(|unit| case.with_earlier_reconfiguration(index, unit)),
+            )?;
         }
         Ok(())
     }

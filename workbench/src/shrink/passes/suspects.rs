@@ -29,7 +29,7 @@ use world::network::delays::Delay;
 use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use world::plan::generator::Assignment;
 use world::plan::node_faults::NodeFault;
-use world::plan::scenario::{Action, Step};
+use world::plan::step::{Action, Step};
 use world::random;
 use world::record::outages::Verb;
 use world::record::recording::Recording;
@@ -154,7 +154,7 @@ impl Scheduler {
         empty.options.latency_until = whole.has_late_requests().then_some(LATE_PERIOD);
         Scheduler {
             rng: random::generator(whole.seed, "suspects"),
-            empty: empty.with_timeline([]).with_default_ends(),
+            empty: empty.with_steps([]).with_default_ends(),
             outages: outages.into_iter().filter(|[start, _]| occurs(*start)).collect(),
             lengths: lengths.iter().map(|length| whole.longest_outage().min(*length)).collect(),
             messages: messages.collect(),

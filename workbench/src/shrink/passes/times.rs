@@ -16,8 +16,8 @@ impl Case {
 
     /// Spaces the steps `millis` apart. Simultaneous steps stay together.
     pub fn with_spacing(&self, millis: i64) -> Case {
-        let steps = self.scenario.timeline().into_iter();
-        let mut moments: Vec<Time> = steps.flat_map(|step| [step.at(), step.until()]).collect();
+        let steps = self.scenario.steps.iter();
+        let mut moments: Vec<Time> = steps.flat_map(|step| [step.at, step.until()]).collect();
         moments.sort();
         moments.dedup();
         self.retimed(|at| {
@@ -30,20 +30,20 @@ impl Case {
         self.retimed(|at| Time::from_millis((at.nanos() + 999_999) / 1_000_000))
     }
 
-    /// Removes the idle time before the first step, in multiples of `unit` nanoseconds.
+    /// Removes the idle time before the first operation or span, in multiples of `unit` nanoseconds.
     pub fn with_earlier_start(&self, unit: i64) -> Case {
-        let idle = self.scenario.steps.first().map_or(0, |first| first.at.nanos() / unit * unit);
+        let idle = self.main_steps().next().map_or(0, |first| first.at.nanos() / unit * unit);
         self.retimed(|at| Time::from_nanos((at.nanos() - idle).max(0)))
     }
 
-    /// Rounds one step's time down to a multiple of `unit` nanoseconds, but keeps it at or after the previous step.
+    /// Rounds a time down to a multiple of `unit` nanoseconds, but keeps it at or after the previous time. `index`
+    /// selects one of the [main steps](Case::main_steps).
     pub fn with_earlier_step(&self, index: usize, unit: i64) -> Case {
-        let mut case = self.clone();
-        let steps = &mut case.scenario.steps;
-        let earliest = index.checked_sub(1).map_or(Time::ZERO, |before| steps[before].at);
-        let rounded = Time::from_nanos(steps[index].at.nanos() / unit * unit);
-        steps[index].at = rounded.max(earliest);
-        case
+        self.with_edited_main_steps(|steps| {
+            let earliest = index.checked_sub(1).map_or(Time::ZERO, |before| steps[before].at);
+            let rounded = Time::from_nanos(steps[index].at.nanos() / unit * unit);
+            steps[index].at = rounded.max(earliest);
+        })
     }
 }
 
@@ -61,7 +61,7 @@ impl<J: Judge> Search<J> {
         if self.best == case {
             self.keep_first_that_fails(earlier)?;
         }
-        for index in 0..self.best.scenario.steps.len() {
+        for index in 0..self.best.main_steps().count() {
             let case = self.best.clone();
             self.keep_first_that_fails(UNITS.map(|unit| case.with_earlier_step(index, unit)))?;
         }

@@ -13,7 +13,7 @@
 use std::time::Duration;
 
 use world::network::delays::Delay;
-use world::plan::scenario::{Action, FaultKind, Step, TimedStep};
+use world::plan::step::{Action, Step, StepKind};
 use world::time::Time;
 
 use crate::shrink::case::Case;
@@ -29,8 +29,7 @@ const SEEDS: u64 = 3;
 impl Case {
     /// Ends the main phase at `end`, and removes the steps from then on.
     fn until(&self, end: Time) -> Case {
-        let mut case =
-            self.with_timeline(self.scenario.timeline().into_iter().filter(|step| step.at() < end));
+        let mut case = self.filtered(|step| step.at < end);
         (case.scenario.time_limit, case.scenario.final_time) = (Some(end), None);
         case
     }
@@ -38,27 +37,20 @@ impl Case {
     /// Removes the steps before `start`, except for the faults that are still in force then.
     fn since(&self, start: Time) -> Case {
         let (earlier, later): (Vec<_>, Vec<_>) =
-            self.scenario.timeline().into_iter().partition(|step| step.until() < start);
-        let is_replaced = |step: &TimedStep, by: &TimedStep| match (step, by) {
-            (
-                TimedStep::Action(Step { action: Action::Nodes(fault), .. }),
-                TimedStep::Action(Step { action: Action::Nodes(end), .. }),
-            ) => {
-                step.fault_kind() == by.fault_kind()
-                    && fault.nodes.iter().all(|node| end.nodes.contains(node))
+            self.scenario.steps.iter().cloned().partition(|step| step.until() < start);
+        let is_replaced = |step: &Step, by: &Step| match (&step.action, &by.action) {
+            (Action::Nodes(fault), Action::Nodes(end)) => {
+                step.kind() == by.kind() && fault.nodes.iter().all(|node| end.nodes.contains(node))
             }
-            _ => [step, by].map(TimedStep::fault_kind) == [Some(FaultKind::Partition); 2],
+            _ => [step, by].map(Step::kind) == [StepKind::Partition; 2],
         };
         let in_force = earlier.iter().enumerate().filter(|(index, step)| {
-            step.is_fault()
-                && !step.is_recovery()
-                && step.fault_kind() != Some(FaultKind::Hold)
+            step.starts_fault()
+                && !step.kind().ends_by_itself()
                 && !earlier[index + 1..].iter().any(|by| is_replaced(step, by))
         });
-        let case = self
-            .with_timeline(in_force.map(|(_, step)| step.clone()).chain(later))
-            .retimed(|at| at.max(start));
-        case.with_steps(case.scenario.steps.clone())
+        let steps = in_force.map(|(_, step)| step.clone()).chain(later);
+        self.with_steps(steps).retimed(|at| at.max(start)).renumbered()
     }
 
     /// Subtracts `length` from every time at or after `start`.
@@ -105,7 +97,7 @@ impl<J: Judge> Search<J> {
     /// window is tried with several seeds.
     pub fn zoom_in(&mut self) -> Result<(), Over> {
         let (case, end) = (self.best.clone(), self.best.scenario.end());
-        let last = case.scenario.timeline().last().map(TimedStep::at);
+        let last = case.scenario.steps.last().map(|step| step.at);
         let Some(last) = last.filter(|_| self.is_time_expensive) else { return Ok(()) };
         let mut length = Duration::from_millis(250);
         while 2 * (length + WARM_UP) < end.since(Time::ZERO) + WARM_UP
@@ -130,7 +122,7 @@ impl<J: Judge> Search<J> {
         if !self.is_time_expensive {
             return Ok(());
         }
-        let moments: Vec<Time> = self.best.scenario.timeline().iter().map(TimedStep::at).collect();
+        let moments: Vec<Time> = self.best.scenario.steps.iter().map(|step| step.at).collect();
         for (index, &start) in moments.iter().enumerate().rev() {
             let gap = start
                 .since(index.checked_sub(1).map_or(Time::ZERO, |previous| moments[previous]))

@@ -6,7 +6,8 @@ use book_runs::servers::named;
 use workbench::options::Options;
 use workbench::simulation::judge_run;
 use workbench::{Stage, Verdict};
-use world::plan::scenario::{Action, ScenarioFile};
+use world::plan::scenario::ScenarioFile;
+use world::plan::step::Action;
 
 use super::{Is, Solution, Table, WATCHED, solutions};
 

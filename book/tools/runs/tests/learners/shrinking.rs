@@ -17,9 +17,8 @@ fn every_first_failure_is_shrunk() {
             shrink(Effort::Full, &wrong.program, &wrong.options(), seed, |_| true).unwrap();
         let time = (processor_time() - start).as_secs_f64();
         let (scenario, operations) = (&shrunk.case.scenario, shrunk.case.operations().len());
-        let steps = scenario.timeline().into_iter();
-        let faults = steps.filter(|step| step.is_fault() && !step.is_recovery()).count();
-        let faults = faults + scenario.faults.iter().count();
+        let faults = scenario.steps.iter().filter(|step| step.starts_fault()).count();
+        let faults = faults + scenario.message_faults.iter().count();
         eprintln!("{time:7.2}  {:5}  {operations:10}  {faults:6}  {}", shrunk.runs, wrong.name());
         times.push(time);
     }

@@ -476,6 +476,15 @@ async fn a_released_link_and_a_released_experiment_open(browser: &Browser) -> Re
     shows(&page, ".lab-steps input:not(:checked) ~ label", "kill n2").await?;
     assert_eq!(page.evaluate::<String>(SCENARIO).await?, saved);
 
+    // This link has a hold, and the setting `duplicate-latencies`.
+    const LATE_DUPLICATE: &str = "lab=eJxFj9GOQiEMRP9lnrkGTPZBfgXJhlyqksXiQokP5v77VmPWl86kk-lJHzgVTvW79UwdnmetBoNECp8HfAi4t_5TW8owmFx-Jy0l\
+        D0QTwC3TsrbJotn-tcrzVsuahJaqg9dCQ7MQjmB7hFFxKs4crI0RMSpL6PYEPZAE3hrkBo8rjZHOpN1Tb1ddsFUvz4idOpYLvDMf\
+        XoaXPmkz7zu7r0_V_Vft6wkpFX7_Jl1azdji9geuJVKI";
+    page.open(&format!("{}#{LATE_DUPLICATE}", watch.address)).await?;
+    shows(&page, ".lab-steps", "hold n1 → n0 until 2.000 s").await?;
+    let scenario = page.evaluate::<String>(SCENARIO).await?;
+    assert!(scenario.contains("duplicated = true, duplicate-latency = 900"), "{scenario}");
+
     page.click("#lab-start").await?;
     shows(&page, ".lab-status", "Click a node").await?;
     let experiments = watch.folder.path().join("my-stage/experiments");

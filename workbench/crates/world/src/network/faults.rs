@@ -3,11 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::hold::Hold;
-use crate::clock::ClockStep;
-use crate::compact::{CollectCompact, IndexMap};
+use crate::compact::CollectCompact;
 use crate::endpoint::Endpoint;
-use crate::membership::Reconfiguration;
 
 /// Identifies a message by its position on its link. Neither the sender nor the receiver is a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -29,20 +26,14 @@ pub struct MessageFault {
     pub is_duplicated: bool,
     /// Overrides the network's latency for this message.
     pub latency: Option<Duration>,
+    /// The latency of the second copy, if the message is duplicated. The default is `latency`.
+    pub duplicate_latency: Option<Duration>,
 }
 
 /// The faults of individual messages.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct MessageFaults {
     messages: BTreeMap<MessagePlace, MessageFault>,
-    /// For each duplicated message, the latency of the duplicate. This isn't a field of `MessageFault`, because adding
-    /// a field there would be a breaking change.
-    duplicate_latencies: IndexMap<MessagePlace, Duration>,
-    // These three fields aren't faults of individual messages. They are stored here only because adding a field to the
-    // public struct `Scenario` would be a breaking change. See `plan::scenario::timeline`.
-    pub(crate) clock_steps: Vec<ClockStep>,
-    pub(crate) holds: Vec<Hold>,
-    pub(crate) reconfigurations: Vec<Reconfiguration>,
 }
 
 impl MessageFaults {
@@ -51,38 +42,13 @@ impl MessageFaults {
         self.messages.is_empty()
     }
 
-    pub(crate) fn replace(
+    /// Sets a message's fault, and returns its previous fault.
+    pub(crate) fn insert(
         &mut self,
-        faults: impl IntoIterator<Item = (MessagePlace, MessageFault)>,
-    ) {
-        self.messages = faults.into_iter().collect_compact();
-        let is_duplicated =
-            |place: &_| self.messages.get(place).is_some_and(|fault| fault.is_duplicated);
-        self.duplicate_latencies.retain(|place, _| is_duplicated(place));
-    }
-
-    /// A copy without the clock steps, holds and reconfigurations.
-    pub(crate) fn without_steps(&self) -> MessageFaults {
-        MessageFaults {
-            clock_steps: vec![],
-            holds: vec![],
-            reconfigurations: vec![],
-            ..self.clone()
-        }
-    }
-
-    /// The latency of a message's duplicate, if one has been set.
-    pub fn duplicate_latency(&self, place: MessagePlace) -> Option<Duration> {
-        self.duplicate_latencies.get(&place).copied()
-    }
-
-    /// Sets or removes the latency of a message's duplicate. Does nothing unless the message is duplicated.
-    pub fn set_duplicate_latency(&mut self, place: MessagePlace, latency: Option<Duration>) {
-        let is_duplicated = self.messages.get(&place).is_some_and(|fault| fault.is_duplicated);
-        match latency.filter(|_| is_duplicated) {
-            Some(latency) => self.duplicate_latencies.insert(place, latency),
-            None => self.duplicate_latencies.swap_remove(&place),
-        };
+        place: MessagePlace,
+        fault: MessageFault,
+    ) -> Option<MessageFault> {
+        self.messages.insert(place, fault)
     }
 
     /// Removes and returns the message's fault, or a harmless default if it has none.
@@ -120,6 +86,6 @@ impl MessageFaults {
 
 impl FromIterator<(MessagePlace, MessageFault)> for MessageFaults {
     fn from_iter<I: IntoIterator<Item = (MessagePlace, MessageFault)>>(faults: I) -> MessageFaults {
-        MessageFaults { messages: faults.into_iter().collect_compact(), ..MessageFaults::default() }
+        MessageFaults { messages: faults.into_iter().collect_compact() }
     }
 }

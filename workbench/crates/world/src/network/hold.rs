@@ -2,13 +2,11 @@
 
 use crate::time::Time;
 
-/// A period in which one node's messages to another are held back. By default, all messages sent between `at` and
-/// `until` arrive no earlier than `until`. Unlike a partition, a hold loses no messages, so the receiver gets messages
-/// that are long out of date.
+/// A period in which one node's messages to another are held back. By default, all messages that are sent during the
+/// hold arrive no earlier than `until`. Unlike a partition, a hold loses no messages, so the receiver gets messages that
+/// are long out of date.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Hold {
-    /// When the hold starts.
-    pub at: Time,
     /// When the messages are released.
     pub until: Time,
     /// The sender.
@@ -20,9 +18,9 @@ pub struct Hold {
 }
 
 impl Hold {
-    /// Creates a hold on the link `(from, to)` that lasts from `at` to `until`.
-    pub fn new((from, to): (usize, usize), at: Time, until: Time) -> Hold {
-        Hold { at, until, from, to, sent_before: None }
+    /// Creates a hold on the link `(from, to)` that lasts until the time `until`.
+    pub fn new((from, to): (usize, usize), until: Time) -> Hold {
+        Hold { until, from, to, sent_before: None }
     }
 
     /// Holds only the messages that are sent before `time`.
@@ -35,10 +33,8 @@ impl Hold {
         self.sent_before.map_or(self.until, |time| time.min(self.until))
     }
 
-    /// Maps each of the hold's times through the function `time`. Returns `None` if the new hold would delay nothing.
-    pub fn retimed(self, time: impl Fn(Time) -> Time) -> Option<Hold> {
-        let hold = Hold { at: time(self.at), until: time(self.until), ..self };
-        let hold = hold.only_sent_before(time(self.cutoff()));
-        (hold.at < hold.cutoff()).then_some(hold)
+    /// Maps each of the hold's times through the function `time`.
+    pub fn retimed(self, time: impl Fn(Time) -> Time) -> Hold {
+        Hold { until: time(self.until), ..self }.only_sent_before(time(self.cutoff()))
     }
 }

@@ -191,7 +191,7 @@ impl Network {
             return (envelope, None);
         }
 
-        let planned_latency = self.faults.duplicate_latency(place).or(fault.latency);
+        let planned_latency = fault.duplicate_latency.or(fault.latency);
         let latency =
             planned_latency.unwrap_or_else(|| self.conditions.latency(chance.duplicate_latency));
         let due = release.max(now + latency);

@@ -227,9 +227,13 @@ fn messages_overtake_each_other_only_on_unordered_links() {
 fn the_second_copy_of_a_message_can_have_its_own_latency() {
     let place = MessagePlace { src: Endpoint::Node(0), dest: Endpoint::Node(1), nth: 1 };
     let [early, late] = [5, 900].map(Duration::from_millis);
-    let fault = MessageFault { is_lost: false, is_duplicated: true, latency: Some(early) };
-    let mut faults: MessageFaults = [(place, fault)].into_iter().collect();
-    faults.set_duplicate_latency(place, Some(late));
+    let fault = MessageFault {
+        is_lost: false,
+        is_duplicated: true,
+        latency: Some(early),
+        duplicate_latency: Some(late),
+    };
+    let faults = [(place, fault)].into_iter().collect();
     let now = Instant::now();
     let (first, second) = send(&mut Network::new(FAULTLESS, faults, 1), 1, now);
     assert_eq!([first.due - now, second.unwrap().due - now], [early, late]);

@@ -25,7 +25,8 @@ use rand::seq::{IndexedRandom, SliceRandom};
 use super::Draw;
 use super::generator::Assignment;
 use super::node_faults::NodeFault;
-use super::scenario::{Action, Scenario, Step};
+use super::scenario::Scenario;
+use super::step::{Action, Step};
 use crate::names::NodeNames;
 use crate::network::partition::Partition;
 use crate::random;
@@ -72,8 +73,7 @@ pub fn churn(
         Step { at, action: Action::Operation { assignment: Assignment::Node(node), f, value } }
     }));
     // The sort is stable, so a partition stays ahead of an operation that has the same time.
-    steps.sort_by_key(|step| step.at);
-    Scenario { steps, time_limit: Some(end), ..Scenario::default() }
+    Scenario { time_limit: Some(end), ..Scenario::new(steps) }
 }
 
 /// Returns the faults, and the requests to send to the nodes that are cut off. Each request is a `(time, node)` pair.

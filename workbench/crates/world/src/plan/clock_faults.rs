@@ -1,22 +1,22 @@
 //! Generates random clock faults, which make the nodes' wall clocks jump and drift.
 
-use std::collections::VecDeque;
 use std::time::Duration;
 
 use rand::RngExt;
 use rand::rngs::StdRng;
 
 use super::nemesis::gap;
-use crate::clock::{ClockError, ClockStep};
+use super::step::{Action, Step};
+use crate::clock::{ClockChange, ClockError};
 use crate::random;
 use crate::time::Time;
 
 /// Gives each node's clock a random offset and no drift. Returns one step per node, all at time zero.
-pub(super) fn skew(nodes: usize, max_millis: u64, seed: u64) -> VecDeque<ClockStep> {
+pub(super) fn skew(nodes: usize, max_millis: u64, seed: u64) -> Vec<Step> {
     let (mut rng, max) = (random::generator(seed, "clock skew"), max_millis as i64);
     let step = |node| {
         let error = ClockError::new(rng.random_range(-max..=max) * 1_000_000, 0);
-        ClockStep { at: Time::ZERO, node, error }
+        Step { at: Time::ZERO, action: Action::Clock(ClockChange { node, error }) }
     };
     (0..nodes).map(step).collect()
 }
@@ -45,9 +45,9 @@ impl ClockNemesis {
 }
 
 impl Iterator for ClockNemesis {
-    type Item = ClockStep;
+    type Item = Step;
 
-    fn next(&mut self) -> Option<ClockStep> {
+    fn next(&mut self) -> Option<Step> {
         let ClockNemesis { rng, max_offset_millis: max, .. } = self;
         let mut node = self.steps;
         if self.steps >= self.nodes {
@@ -58,6 +58,6 @@ impl Iterator for ClockNemesis {
         // Runs are short, so we let clocks drift by up to 1%, a hundred times as much as real clocks.
         let drift_ppm = rng.random_range(-10..=10) * 1_000;
         let error = ClockError::new(rng.random_range(-*max..=*max) * 1_000_000, drift_ppm);
-        Some(ClockStep { at: self.time, node, error })
+        Some(Step { at: self.time, action: Action::Clock(ClockChange { node, error }) })
     }
 }

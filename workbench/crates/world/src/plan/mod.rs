@@ -11,8 +11,11 @@ pub mod node_faults;
 pub mod races;
 pub mod reconfigurations;
 pub mod scenario;
+pub mod step;
 
-use std::collections::VecDeque;
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::iter::Peekable;
 use std::time::Duration;
 
 use rand::rngs::StdRng;
@@ -22,15 +25,13 @@ use self::clock_faults::ClockNemesis;
 use self::downtime::DowntimeCheck;
 use self::generator::{Generator, ScheduledOperation};
 use self::liveness::LivenessCheck;
-use self::nemesis::{Nemesis, NemesisAction};
-use self::node_faults::{NodeFault, NodeNemesis};
-use self::scenario::{Action, Scenario, Step, TimedStep};
-use crate::clock::ClockStep;
-use crate::membership::Reconfiguration;
+use self::nemesis::Nemesis;
+use self::node_faults::NodeNemesis;
+use self::scenario::Scenario;
+use self::step::{Action, Step, Track};
 use crate::names::NodeNames;
 use crate::network::delays::Delay;
 use crate::network::faults::MessageFaults;
-use crate::network::hold::Hold;
 use crate::random;
 use crate::record::outages::Verb;
 use crate::record::serving::MustServe;
@@ -113,28 +114,25 @@ pub struct Plan {
     workers: usize,
     end: Time,
     final_time: Option<Time>,
-    has_partitions: bool,
-    /// The upcoming node faults: all of them in a scenario's plan, but only the next one in a random plan.
-    node_faults: VecDeque<(Time, NodeFault)>,
-    node_nemesis: Option<Box<NodeNemesis>>,
-    /// The upcoming clock steps: all of them in a scenario's plan, but only the next one in a random plan.
-    clock_steps: VecDeque<ClockStep>,
-    clock_nemesis: Option<Box<ClockNemesis>>,
-    holds: VecDeque<Hold>,
-    reconfigurations: VecDeque<Reconfiguration>,
+    has_kills: bool,
+    /// The upcoming steps of each track that has any.
+    faults: BTreeMap<Track, Peekable<Box<dyn Faults>>>,
 }
+
+/// Steps in time order: a list from a scenario, or the endless sequence of a nemesis.
+trait Faults: Iterator<Item = Step> + Debug + Send + Sync {}
+
+impl<T: Iterator<Item = Step> + Debug + Send + Sync> Faults for T {}
 
 #[derive(Debug)]
 enum Source {
     Drawn {
         operations: Box<Generator>,
-        nemesis: Option<Box<Nemesis>>,
         is_idle: bool,
     },
     Written {
         operations: Vec<Step>,
-        partitions: Vec<(Time, NemesisAction)>,
-        faults: Box<MessageFaults>,
+        message_faults: MessageFaults,
         final_order: Option<Vec<usize>>,
     },
 }
@@ -143,12 +141,15 @@ impl Plan {
     /// The random plan for `seed`.
     pub fn drawn(draw: Draw, seed: u64) -> Plan {
         let Draw { nodes, workers, rate, time_limit, nemesis_interval } = draw;
-        let has_partitions = nemesis_interval.is_some();
-        let nemesis =
-            nemesis_interval.map(|interval| Box::new(Nemesis::new(nodes, interval, seed)));
         let operations = Box::new(Generator::new(rate, workers, seed));
-        let source = Source::Drawn { operations, nemesis, is_idle: rate == 0.0 };
-        Plan { has_partitions, ..Plan::new(source, workers, seed, Time::ZERO + time_limit) }
+        let source = Source::Drawn { operations, is_idle: rate == 0.0 };
+        let plan = Plan::new(source, workers, seed, Time::ZERO + time_limit);
+        match nemesis_interval {
+            Some(interval) => {
+                plan.with_track(Track::Partitions, Nemesis::new(nodes, interval, seed))
+            }
+            None => plan,
+        }
     }
 
     fn new(source: Source, workers: usize, seed: u64, end: Time) -> Plan {
@@ -182,80 +183,75 @@ impl Plan {
             initial_members: None,
             end,
             final_time: None,
-            has_partitions: false,
-            node_faults: VecDeque::new(),
-            node_nemesis: None,
-            clock_steps: VecDeque::new(),
-            clock_nemesis: None,
-            holds: VecDeque::new(),
-            reconfigurations: VecDeque::new(),
+            has_kills: false,
+            faults: BTreeMap::new(),
         }
     }
 
+    fn with_track(mut self, track: Track, steps: impl Faults + 'static) -> Plan {
+        let steps: Box<dyn Faults> = Box::new(steps);
+        self.faults.insert(track, steps.peekable());
+        self
+    }
+
+    /// Adds the faults among `steps`, which must be in time order. They replace any earlier faults on their tracks.
+    pub fn with_faults(mut self, steps: &[Step]) -> Plan {
+        let mut tracks: BTreeMap<Track, Vec<Step>> = BTreeMap::new();
+        for step in steps {
+            let Some(track) = step.kind().track() else { continue };
+            tracks.entry(track).or_default().push(step.clone());
+            self.has_kills |=
+                matches!(&step.action, Action::Nodes(fault) if fault.verb == Verb::Kill);
+        }
+        tracks
+            .into_iter()
+            .fold(self, |plan, (track, steps)| plan.with_track(track, steps.into_iter()))
+    }
+
     /// Adds the kills and pauses of `nemesis`.
-    pub fn with_node_faults(self, mut nemesis: NodeNemesis) -> Plan {
-        let node_faults = nemesis.next().into_iter().collect();
-        Plan { node_faults, node_nemesis: Some(Box::new(nemesis)), ..self }
+    pub fn with_node_faults(self, nemesis: NodeNemesis) -> Plan {
+        if nemesis.is_idle() {
+            return self;
+        }
+        Plan { has_kills: nemesis.kills(), ..self }.with_track(Track::Outages, nemesis)
     }
 
     /// Adds the clock faults of `nemesis`.
-    pub fn with_clock_faults(self, mut nemesis: ClockNemesis) -> Plan {
-        let clock_steps = nemesis.next().into_iter().collect();
-        Plan { clock_steps, clock_nemesis: Some(Box::new(nemesis)), ..self }
+    pub fn with_clock_faults(self, nemesis: ClockNemesis) -> Plan {
+        self.with_track(Track::Clocks, nemesis)
     }
 
     /// Gives each node's wall clock a constant random offset, of up to `max_millis` ahead or behind.
     pub fn with_clock_skew(self, nodes: usize, max_millis: u64) -> Plan {
-        Plan { clock_steps: clock_faults::skew(nodes, max_millis, self.seed), ..self }
-    }
-
-    /// Replaces the reconfigurations. They must be in time order.
-    pub fn with_reconfigurations(self, reconfigurations: Vec<Reconfiguration>) -> Plan {
-        Plan { reconfigurations: reconfigurations.into(), ..self }
+        let steps = clock_faults::skew(nodes, max_millis, self.seed);
+        self.with_faults(&steps)
     }
 
     /// The plan of a scenario. If the scenario doesn't order the final operations, `seed` chooses their order.
     pub fn written(scenario: &Scenario, workers: usize, seed: u64) -> Plan {
-        let (mut operations, mut partitions) = (vec![], vec![]);
-        let (mut node_faults, mut clock_steps, mut holds): (VecDeque<_>, VecDeque<_>, VecDeque<_>) =
-            Default::default();
-        for step in scenario.timeline().into_iter().rev() {
-            match step {
-                TimedStep::Action(step) => match step.action {
-                    Action::Operation { .. } => operations.push(step),
-                    Action::Partition(cut) => partitions.push((step.at, NemesisAction::Start(cut))),
-                    Action::Heal => partitions.push((step.at, NemesisAction::Stop)),
-                    Action::Nodes(fault) => node_faults.push_front((step.at, fault)),
-                },
-                TimedStep::Clock(step) => clock_steps.push_front(step),
-                TimedStep::Hold(hold) => holds.push_front(hold),
-                TimedStep::Reconfiguration(_) => {}
-            }
-        }
-        let (has_partitions, final_time) = (!partitions.is_empty(), scenario.final_time);
-        let faults = Box::new(scenario.faults.without_steps());
-        let final_order = scenario.final_order.clone();
-        let source = Source::Written { operations, partitions, faults, final_order };
-        let plan = Plan::new(source, workers, seed, scenario.end())
-            .with_reconfigurations(scenario.reconfigurations().to_vec());
-        Plan { node_faults, clock_steps, holds, has_partitions, final_time, ..plan }
+        let operations = scenario.steps.iter().rev().filter(|step| step.is_operation());
+        let source = Source::Written {
+            operations: operations.cloned().collect(),
+            message_faults: scenario.message_faults.clone(),
+            final_order: scenario.final_order.clone(),
+        };
+        let plan = Plan::new(source, workers, seed, scenario.end()).with_faults(&scenario.steps);
+        Plan { final_time: scenario.final_time, ..plan }
     }
 
-    /// Whether the rest of the plan can kill a node.
+    /// Whether the plan can kill a node.
     pub fn has_kills(&self) -> bool {
-        self.node_nemesis.as_deref().is_some_and(NodeNemesis::kills)
-            || self.node_faults.iter().any(|(_, fault)| fault.verb == Verb::Kill)
-            || self.has_reconfigurations()
+        self.has_kills || self.has_reconfigurations()
     }
 
-    /// Whether the rest of the plan can kill or pause a node, or make its clock wrong.
+    /// Whether the plan can kill or pause a node, or make its clock wrong.
     pub fn has_faults_inside_nodes(&self) -> bool {
-        !self.node_faults.is_empty() || !self.clock_steps.is_empty() || self.has_reconfigurations()
+        self.faults.keys().any(|track| track.acts_inside_nodes())
     }
 
-    /// Whether the rest of the plan can change the members.
+    /// Whether the plan can change the members.
     pub fn has_reconfigurations(&self) -> bool {
-        !self.reconfigurations.is_empty()
+        self.faults.contains_key(&Track::Reconfigurations)
     }
 
     /// The next operation, or `None` if the main phase has no more.
@@ -274,60 +270,30 @@ impl Plan {
         (planned.time < self.end).then_some(planned)
     }
 
-    /// The next start or heal of a partition, or `None` if the main phase has no more.
-    pub fn next_action(&mut self) -> Option<(Time, NemesisAction)> {
-        let (time, action) = match &mut self.source {
-            Source::Drawn { nemesis, .. } => nemesis.as_mut()?.next()?,
-            Source::Written { partitions, .. } => partitions.pop()?,
-        };
-        (time < self.end).then_some((time, action))
+    /// The tracks that have faults, in order.
+    pub fn tracks(&self) -> Vec<Track> {
+        self.faults.keys().copied().collect()
     }
 
-    /// When the next node fault is due, if there is one.
-    pub fn next_node_fault_time(&self) -> Option<Time> {
-        self.node_faults.front().map(|(time, _)| *time).filter(|time| *time < self.end)
+    /// When the next step of `track` is due, or `None` if the main phase has no more.
+    pub fn next_fault_time(&mut self, track: Track) -> Option<Time> {
+        let next = self.faults.get_mut(&track)?.peek()?;
+        (next.at < self.end).then_some(next.at)
     }
 
-    /// Takes the next node fault, if it is due by `time`.
-    pub fn take_node_fault(&mut self, time: Time) -> Option<(Time, NodeFault)> {
-        self.next_node_fault_time().filter(|due| *due <= time)?;
-        self.node_faults.extend(self.node_nemesis.as_mut().and_then(Iterator::next));
-        self.node_faults.pop_front()
-    }
-
-    /// When the next clock step is due, if there is one.
-    pub fn next_clock_step_time(&self) -> Option<Time> {
-        self.clock_steps.front().map(|step| step.at).filter(|time| *time < self.end)
-    }
-
-    /// Takes the next clock step, if it is due by `time`.
-    pub fn take_clock_step(&mut self, time: Time) -> Option<ClockStep> {
-        self.next_clock_step_time().filter(|due| *due <= time)?;
-        self.clock_steps.extend(self.clock_nemesis.as_mut().and_then(Iterator::next));
-        self.clock_steps.pop_front()
-    }
-
-    /// When the next hold starts, if there is one. A hold is a fault that delays the messages on one link.
-    pub fn next_hold_time(&self) -> Option<Time> {
-        self.holds.front().map(|hold| hold.at).filter(|time| *time < self.end)
-    }
-
-    /// Takes the next hold, if it starts by `time`. A hold that would outlast the main phase is cut short.
-    pub fn take_hold(&mut self, time: Time) -> Option<Hold> {
-        self.next_hold_time().filter(|due| *due <= time)?;
-        self.holds.pop_front().map(|hold| Hold { until: hold.until.min(self.end), ..hold })
-    }
-
-    /// Takes the next reconfiguration, or returns `None` if the main phase has no more.
-    pub fn next_reconfiguration(&mut self) -> Option<Reconfiguration> {
-        self.reconfigurations.pop_front().filter(|step| step.at < self.end)
+    /// Takes the next step of `track`, if it is due by `time`. A fault that would outlast the main phase is cut short.
+    pub fn take_fault(&mut self, track: Track, time: Time) -> Option<Step> {
+        self.next_fault_time(track).filter(|due| *due <= time)?;
+        let mut step = self.faults.get_mut(&track)?.next()?;
+        step.cut_short(self.end);
+        Some(step)
     }
 
     /// Takes the faults that a scenario specifies for individual messages.
-    pub fn take_faults(&mut self) -> MessageFaults {
+    pub fn take_message_faults(&mut self) -> MessageFaults {
         match &mut self.source {
             Source::Drawn { .. } => MessageFaults::default(),
-            Source::Written { faults, .. } => std::mem::take(faults.as_mut()),
+            Source::Written { message_faults, .. } => std::mem::take(message_faults),
         }
     }
 
@@ -346,7 +312,7 @@ impl Plan {
 
     /// Whether the run can have a partition, either in the main phase or in a liveness check.
     pub fn has_partitions(&self) -> bool {
-        self.has_partitions || self.liveness.is_some()
+        self.faults.contains_key(&Track::Partitions) || self.liveness.is_some()
     }
 
     fn recovery(&self) -> Duration {
@@ -386,33 +352,18 @@ impl Plan {
 
     /// Converts the whole plan to a scenario.
     pub fn to_scenario(mut self, session: &mut dyn Session) -> Scenario {
+        // Faults come first, so that they stay ahead of an operation that has the same time, as they do in a run.
         let mut steps = vec![];
-        while let Some((at, action)) = self.next_action() {
-            let action = match action {
-                NemesisAction::Start(partition) => Action::Partition(partition),
-                NemesisAction::Stop => Action::Heal,
-            };
-            steps.push(Step { at, action });
+        for track in self.tracks() {
+            steps.extend(std::iter::from_fn(|| self.take_fault(track, Time::MAX)));
         }
-        while let Some((at, fault)) = self.take_node_fault(Time::MAX) {
-            steps.push(Step { at, action: Action::Nodes(fault) });
+        steps.extend(std::iter::from_fn(|| self.next_operation(session)).map(Step::from));
+        Scenario {
+            message_faults: self.take_message_faults(),
+            time_limit: Some(self.end),
+            final_time: self.final_time,
+            final_order: session.final_operations().map(|_| self.final_order()),
+            ..Scenario::new(steps)
         }
-        while let Some(planned) = self.next_operation(session) {
-            steps.push(Step { at: planned.time, action: planned.into() });
-        }
-        // The sort is stable, so faults stay ahead of an operation that has the same time, as they do in a run.
-        steps.sort_by_key(|step| step.at);
-        let faults = self.take_faults();
-        let final_order = session.final_operations().map(|_| self.final_order());
-        let (time_limit, final_time) = (Some(self.end), self.final_time);
-        let mut timeline: Vec<TimedStep> = steps.into_iter().map(TimedStep::Action).collect();
-        timeline
-            .extend(std::iter::from_fn(|| self.take_clock_step(Time::MAX)).map(TimedStep::Clock));
-        timeline.extend(std::iter::from_fn(|| self.take_hold(Time::MAX)).map(TimedStep::Hold));
-        timeline.extend(
-            std::iter::from_fn(|| self.next_reconfiguration()).map(TimedStep::Reconfiguration),
-        );
-        Scenario { steps: vec![], faults, time_limit, final_time, final_order }
-            .with_timeline(timeline)
     }
 }

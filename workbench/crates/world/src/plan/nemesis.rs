@@ -5,23 +5,15 @@ use std::time::Duration;
 use rand::RngExt;
 use rand::rngs::StdRng;
 
+use super::step::{Action, Step};
 use crate::names::NodeNames;
 use crate::network::partition::Partition;
 use crate::random;
 use crate::time::Time;
 
-/// Something that the nemesis does to the network.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum NemesisAction {
-    /// Starts a partition.
-    Start(Partition),
-    /// Heals the network.
-    Stop,
-}
-
-/// An endless sequence of actions that alternately start and heal a partition, in time order.
+/// An endless sequence of steps that alternately start and heal a partition, in time order.
 ///
-/// The first partition starts at once. As in Maelstrom, the gaps between actions are uniform from 0 to twice the
+/// The first partition starts at once. As in Maelstrom, the gaps between steps are uniform from 0 to twice the
 /// interval. Unlike in Maelstrom, the gaps are rounded down to whole milliseconds.
 #[derive(Debug)]
 pub struct Nemesis {
@@ -42,18 +34,18 @@ impl Nemesis {
 }
 
 impl Iterator for Nemesis {
-    type Item = (Time, NemesisAction);
+    type Item = Step;
 
-    fn next(&mut self) -> Option<(Time, NemesisAction)> {
-        let time = self.time;
-        self.time = time + gap(self.interval, &mut self.rng);
+    fn next(&mut self) -> Option<Step> {
+        let at = self.time;
+        self.time = at + gap(self.interval, &mut self.rng);
         self.is_partitioned = !self.is_partitioned;
         if !self.is_partitioned {
-            return Some((time, NemesisAction::Stop));
+            return Some(Step { at, action: Action::Heal });
         }
         let partition = Partition::random(self.partitions, &self.nodes, &mut self.rng);
         self.partitions += 1;
-        Some((time, NemesisAction::Start(partition)))
+        Some(Step { at, action: Action::Partition(partition) })
     }
 }
 
@@ -72,14 +64,14 @@ mod tests {
 
     #[test]
     fn actions_alternate_and_the_first_is_due_at_once() {
-        let acts: Vec<(Time, NemesisAction)> = nemesis().take(2000).collect();
-        assert_eq!(acts[0].0, Time::ZERO);
+        let acts: Vec<Step> = nemesis().take(2000).collect();
+        assert_eq!(acts[0].at, Time::ZERO);
         for (index, pair) in acts.windows(2).enumerate() {
-            let gap = pair[1].0.since(pair[0].0);
-            assert!(pair[0].0 <= pair[1].0 && gap < Duration::from_secs(20));
-            assert_eq!(matches!(pair[0].1, NemesisAction::Start(_)), index % 2 == 0);
+            let gap = pair[1].at.since(pair[0].at);
+            assert!(pair[0].at <= pair[1].at && gap < Duration::from_secs(20));
+            assert_eq!(matches!(pair[0].action, Action::Partition(_)), index % 2 == 0);
         }
-        let mean = acts[1999].0.seconds() / 1999.0;
+        let mean = acts[1999].at.seconds() / 1999.0;
         assert!((9.5..10.5).contains(&mean), "a gap is {mean} s on average");
     }
 
@@ -88,7 +80,7 @@ mod tests {
     #[test]
     fn a_released_seed_keeps_its_large_ring() {
         let first = Nemesis::new(NodeNames::numbered(7), Duration::from_secs(10), 3).next();
-        let Some((_, NemesisAction::Start(ring))) = first else { panic!("{first:?}") };
+        let Some(Step { action: Action::Partition(ring), .. }) = first else { panic!("{first:?}") };
         let blocked: Vec<_> = ring.pairs().filter(|(sender, receiver)| sender > receiver).collect();
         let expected =
             [(3, 0), (5, 0), (6, 0), (2, 1), (4, 1), (6, 1), (4, 2), (5, 2), (4, 3), (6, 5)];
@@ -98,8 +90,8 @@ mod tests {
     #[test]
     fn the_four_shapes_are_equally_likely() {
         let mut counts = std::collections::BTreeMap::new();
-        for (_, act) in nemesis().take(8000) {
-            if let NemesisAction::Start(partition) = act {
+        for step in nemesis().take(8000) {
+            if let Action::Partition(partition) = step.action {
                 *counts.entry(partition.shape.name()).or_insert(0) += 1;
             }
         }

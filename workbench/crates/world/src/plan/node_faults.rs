@@ -7,6 +7,7 @@ use rand::rngs::StdRng;
 use rand::seq::index::sample;
 
 use super::nemesis::gap;
+use super::step::{Action, Step};
 use crate::random;
 use crate::record::outages::{OutageKind, Verb};
 use crate::time::Time;
@@ -47,6 +48,11 @@ impl NodeNemesis {
         NodeNemesis { time, ..self }
     }
 
+    /// Whether this nemesis has no kind of outage to cause.
+    pub(super) fn is_idle(&self) -> bool {
+        self.series.is_empty()
+    }
+
     /// Whether this nemesis kills nodes, rather than only pausing them.
     pub(super) fn kills(&self) -> bool {
         self.series.as_flattened().contains(&Verb::Kill)
@@ -65,19 +71,19 @@ impl NodeNemesis {
 }
 
 impl Iterator for NodeNemesis {
-    type Item = (Time, NodeFault);
+    type Item = Step;
 
-    fn next(&mut self) -> Option<(Time, NodeFault)> {
+    fn next(&mut self) -> Option<Step> {
         while !self.series.is_empty() {
-            let time = self.time;
-            self.time = time + gap(self.interval, &mut self.rng);
+            let at = self.time;
+            self.time = at + gap(self.interval, &mut self.rng);
             let series = self.rng.random_range(0..self.series.len());
             let [verb, _] = self.series[series];
             self.series[series].reverse();
             let nodes =
                 if verb.begins().is_some() { self.victims() } else { (0..self.nodes).collect() };
             if !nodes.is_empty() {
-                return Some((time, NodeFault { verb, nodes }));
+                return Some(Step { at, action: Action::Nodes(NodeFault { verb, nodes }) });
             }
         }
         None
@@ -92,11 +98,14 @@ mod tests {
     fn kills_hit_as_many_nodes_as_under_maelstrom_and_alternate_with_starts_of_all() {
         let nemesis = NodeNemesis::new(&[OutageKind::Killed], 25, Duration::from_secs(1), 1);
         let faults: Vec<_> = nemesis.take(1200).collect();
-        assert_eq!(faults[0].0, Time::ZERO);
-        assert!((1100.0..1300.0).contains(&faults[1199].0.seconds()));
+        assert_eq!(faults[0].at, Time::ZERO);
+        assert!((1100.0..1300.0).contains(&faults[1199].at.seconds()));
         let mut kills_by_size = [0; 26];
         for pair in faults.chunks(2) {
-            let (kill, start) = (&pair[0].1, &pair[1].1);
+            let (Action::Nodes(kill), Action::Nodes(start)) = (&pair[0].action, &pair[1].action)
+            else {
+                panic!("{pair:?}")
+            };
             assert_eq!((kill.verb, start.verb, start.nodes.len()), (Verb::Kill, Verb::Start, 25));
             kills_by_size[kill.nodes.len()] += 1;
         }

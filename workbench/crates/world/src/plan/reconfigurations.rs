@@ -11,6 +11,7 @@ use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
 
 use super::Draw;
+use super::step::{Action, Step};
 use crate::membership::Reconfiguration;
 use crate::random;
 use crate::time::Time;
@@ -33,7 +34,7 @@ pub fn reconfigurations(
     faults: &[Time],
     latency: Duration,
     seed: u64,
-) -> Vec<Reconfiguration> {
+) -> Vec<Step> {
     let rng = &mut random::generator(seed, "reconfigurations");
     let sets = sets_of_members(draw.nodes.count(), initial, rng);
     let mut time = || {
@@ -47,13 +48,12 @@ pub fn reconfigurations(
     };
     let mut times: Vec<Time> = sets.iter().map(|_| time()).collect();
     times.sort();
-    let reconfiguration = |(at, members)| Reconfiguration {
-        at,
-        members,
-        node: rng.random_range(0..draw.nodes.count()),
-        grace_period: GRACE_PERIODS[rng.random_range(0..GRACE_PERIODS.len())],
+    let step = |(at, members)| {
+        let node = rng.random_range(0..draw.nodes.count());
+        let grace_period = GRACE_PERIODS[rng.random_range(0..GRACE_PERIODS.len())];
+        Step { at, action: Action::Reconfigure(Reconfiguration { members, node, grace_period }) }
     };
-    times.into_iter().zip(sets).map(reconfiguration).collect()
+    times.into_iter().zip(sets).map(step).collect()
 }
 
 fn sets_of_members(nodes: usize, initial: usize, rng: &mut StdRng) -> Vec<Vec<usize>> {

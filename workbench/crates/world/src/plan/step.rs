@@ -1,47 +1,58 @@
-//! A scenario's timeline: its steps of every kind, in one list.
-//!
-//! [`Scenario`] and [`Action`] were released before clock steps, holds and reconfigurations existed, and extending
-//! either type would be a breaking change. So those steps are stored in private fields of `Scenario::faults`. The
-//! timeline hides that detail, so always edit steps through it. For example, this code removes every fault step:
-//!
-//! ```
-//! # use workbench_world::plan::scenario::Scenario;
-//! # let scenario = Scenario::default();
-//! let operations = scenario.timeline().into_iter().filter(|step| !step.is_fault());
-//! let scenario = scenario.with_timeline(operations);
-//! ```
+//! A step: an operation or a fault, and its time. Scenarios, plans, the lab and the shrinker all use this type.
 
-use std::time::Duration;
+use serde_json::Value as Json;
 
-use super::{Action, Scenario, Step};
-use crate::clock::ClockStep;
+use super::generator::{Assignment, ScheduledOperation};
+use super::node_faults::NodeFault;
+use crate::clock::ClockChange;
 use crate::membership::Reconfiguration;
 use crate::names::NodeNames;
-use crate::network::faults::{MessageFault, MessagePlace};
 use crate::network::hold::Hold;
 use crate::network::partition::Partition;
-use crate::plan::generator::Assignment;
-use crate::plan::node_faults::NodeFault;
 use crate::record::outages::Verb;
 use crate::time::Time;
+use crate::workload::Request;
 
-/// A step of any kind.
+/// An action and its time.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum TimedStep {
-    /// An operation, a partition, a heal or a node fault.
-    Action(Step),
-    /// Sets a node's wall clock.
-    Clock(ClockStep),
-    /// A hold: delays the messages on a link, and releases them together.
-    Hold(Hold),
-    /// Asks the cluster for a new set of members.
-    Reconfiguration(Reconfiguration),
+pub struct Step {
+    /// When the action happens.
+    pub at: Time,
+    /// What happens.
+    pub action: Action,
 }
 
-/// A kind of fault that steps can inject.
+/// What happens in a step.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Action {
+    /// A client sends a request to a node.
+    Operation {
+        /// Which client sends it.
+        assignment: Assignment,
+        /// The name of the operation in the history: `broadcast`, `read`, …
+        f: &'static str,
+        /// Its argument, if it takes one.
+        value: Option<Json>,
+    },
+    /// A partition starts, and replaces any other.
+    Partition(Partition),
+    /// The network heals.
+    Heal,
+    /// Nodes are killed, started, paused or resumed.
+    Nodes(NodeFault),
+    /// A node's wall clock is set.
+    Clock(ClockChange),
+    /// A link starts to hold back its messages.
+    Hold(Hold),
+    /// The cluster is asked for a new set of members.
+    Reconfigure(Reconfiguration),
+}
+
+/// What a step is about. A step that ends a fault has the kind of that fault, so a heal is a `Partition`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the variants are named as in a scenario")]
-pub enum FaultKind {
+pub enum StepKind {
+    Operation,
     Partition,
     Kill,
     Pause,
@@ -50,83 +61,178 @@ pub enum FaultKind {
     Reconfiguration,
 }
 
-impl FaultKind {
-    /// All kinds, with the easiest to understand first.
-    pub const ALL: &[Self] =
+impl StepKind {
+    /// All kinds of fault, with the easiest to understand first.
+    pub const FAULTS: &[Self] =
         &[Self::Partition, Self::Kill, Self::Pause, Self::Hold, Self::Clock, Self::Reconfiguration];
 
-    /// The noun for one such fault, as in "2 clock faults".
+    /// The noun for one such step, as in "2 clock faults".
     pub fn noun(self) -> &'static str {
         match self {
-            FaultKind::Partition => "partition",
-            FaultKind::Kill => "kill",
-            FaultKind::Pause => "pause",
-            FaultKind::Hold => "hold",
-            FaultKind::Clock => "clock fault",
-            FaultKind::Reconfiguration => "reconfiguration",
+            Self::Operation => "operation",
+            Self::Partition => "partition",
+            Self::Kill => "kill",
+            Self::Pause => "pause",
+            Self::Hold => "hold",
+            Self::Clock => "clock fault",
+            Self::Reconfiguration => "reconfiguration",
+        }
+    }
+
+    /// Whether this is a fault that a single step describes. In contrast, a partition needs a heal, and a kill a start.
+    pub fn is_standalone(self) -> bool {
+        match self {
+            Self::Hold | Self::Clock | Self::Reconfiguration => true,
+            Self::Operation | Self::Partition | Self::Kill | Self::Pause => false,
+        }
+    }
+
+    /// Whether such a fault ends without another step.
+    pub fn ends_by_itself(self) -> bool {
+        match self {
+            Self::Hold => true,
+            Self::Operation
+            | Self::Partition
+            | Self::Kill
+            | Self::Pause
+            | Self::Clock
+            | Self::Reconfiguration => false,
+        }
+    }
+
+    /// A scenario lists simultaneous steps by this rank. Steps of equal rank keep the order in which they were written.
+    pub(super) fn rank(self) -> u8 {
+        match self {
+            Self::Clock => 0,
+            Self::Hold => 1,
+            Self::Reconfiguration => 2,
+            Self::Operation | Self::Partition | Self::Kill | Self::Pause => 3,
+        }
+    }
+
+    /// The track on which a plan keeps such steps, or `None` for operations.
+    pub(super) fn track(self) -> Option<Track> {
+        match self {
+            Self::Operation => None,
+            Self::Partition => Some(Track::Partitions),
+            Self::Kill | Self::Pause => Some(Track::Outages),
+            Self::Clock => Some(Track::Clocks),
+            Self::Hold => Some(Track::Holds),
+            Self::Reconfiguration => Some(Track::Reconfigurations),
         }
     }
 }
 
-impl TimedStep {
-    /// When the step starts.
-    pub fn at(&self) -> Time {
+/// One of a plan's independent sequences of faults.
+///
+/// The event loop schedules a track's next step once it has injected the previous one, and simultaneous events run in
+/// the order of scheduling. A run starts its tracks in the order of these variants. Reordering or merging them would
+/// therefore change the runs of existing seeds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Track {
+    /// Partitions and heals.
+    Partitions,
+    /// Kills, starts, pauses and resumes.
+    Outages,
+    /// Changes to the nodes' wall clocks.
+    Clocks,
+    /// Holds on links.
+    Holds,
+    /// Changes of membership.
+    Reconfigurations,
+}
+
+impl Track {
+    /// Whether all of the track's steps that are due are injected together, and ahead of a simultaneous operation.
+    /// Otherwise, each step waits for its turn in the queue of events.
+    pub fn is_eager(self) -> bool {
         match self {
-            Self::Action(Step { at, .. })
-            | Self::Clock(ClockStep { at, .. })
-            | Self::Hold(Hold { at, .. })
-            | Self::Reconfiguration(Reconfiguration { at, .. }) => *at,
+            Self::Outages | Self::Clocks | Self::Holds => true,
+            Self::Partitions | Self::Reconfigurations => false,
+        }
+    }
+
+    /// Whether the track's faults affect the nodes themselves, rather than the network between them.
+    pub(super) fn acts_inside_nodes(self) -> bool {
+        match self {
+            Self::Outages | Self::Clocks | Self::Reconfigurations => true,
+            Self::Partitions | Self::Holds => false,
+        }
+    }
+}
+
+impl Step {
+    /// What the step is about.
+    pub fn kind(&self) -> StepKind {
+        match &self.action {
+            Action::Operation { .. } => StepKind::Operation,
+            Action::Partition(_) | Action::Heal => StepKind::Partition,
+            Action::Nodes(fault) => match fault.verb {
+                Verb::Kill | Verb::Start => StepKind::Kill,
+                Verb::Pause | Verb::Resume => StepKind::Pause,
+            },
+            Action::Clock(_) => StepKind::Clock,
+            Action::Hold(_) => StepKind::Hold,
+            Action::Reconfigure(_) => StepKind::Reconfiguration,
+        }
+    }
+
+    /// Whether the step is a client's request. Every other step starts or ends a fault.
+    pub fn is_operation(&self) -> bool {
+        self.kind() == StepKind::Operation
+    }
+
+    /// Whether the step starts a fault. A step that heals the network, or that starts or resumes nodes, ends one.
+    pub fn starts_fault(&self) -> bool {
+        match &self.action {
+            Action::Operation { .. } | Action::Heal => false,
+            Action::Nodes(fault) => fault.verb.begins().is_some(),
+            Action::Partition(_) | Action::Clock(_) | Action::Hold(_) | Action::Reconfigure(_) => {
+                true
+            }
         }
     }
 
     /// When the step ends. Most steps take no time.
     pub fn until(&self) -> Time {
-        match self {
-            Self::Hold(hold) => hold.until,
-            Self::Reconfiguration(step) => step.at + step.grace_period,
-            Self::Action(_) | Self::Clock(_) => self.at(),
+        match &self.action {
+            Action::Hold(hold) => hold.until,
+            Action::Reconfigure(change) => self.at + change.grace_period,
+            Action::Operation { .. }
+            | Action::Partition(_)
+            | Action::Heal
+            | Action::Nodes(_)
+            | Action::Clock(_) => self.at,
         }
     }
 
-    /// The kind of fault that the step starts or ends, or `None` for an operation.
-    pub fn fault_kind(&self) -> Option<FaultKind> {
-        Some(match self {
-            Self::Action(step) => match &step.action {
-                Action::Operation { .. } => return None,
-                Action::Partition(_) | Action::Heal => FaultKind::Partition,
-                Action::Nodes(NodeFault { verb: Verb::Kill | Verb::Start, .. }) => FaultKind::Kill,
-                Action::Nodes(_) => FaultKind::Pause,
-            },
-            Self::Clock(_) => FaultKind::Clock,
-            Self::Hold(_) => FaultKind::Hold,
-            Self::Reconfiguration(_) => FaultKind::Reconfiguration,
-        })
-    }
-
-    /// Whether the step starts or ends a fault.
-    pub fn is_fault(&self) -> bool {
-        self.fault_kind().is_some()
-    }
-
-    /// Whether the step ends a fault: it heals the network, or starts or resumes nodes.
-    pub fn is_recovery(&self) -> bool {
-        let Self::Action(Step { action, .. }) = self else { return false };
-        matches!(
-            action,
-            Action::Heal | Action::Nodes(NodeFault { verb: Verb::Start | Verb::Resume, .. })
-        )
+    /// Ends the step's fault by `end`, if the step says when the fault ends.
+    pub(super) fn cut_short(&mut self, end: Time) {
+        match &mut self.action {
+            Action::Hold(hold) => hold.until = hold.until.min(end),
+            Action::Operation { .. }
+            | Action::Partition(_)
+            | Action::Heal
+            | Action::Nodes(_)
+            | Action::Clock(_)
+            | Action::Reconfigure(_) => {}
+        }
     }
 
     /// Maps the step's times through the function `time`. Returns `None` for a hold that would then delay nothing.
-    pub fn retimed(self, time: impl Fn(Time) -> Time) -> Option<TimedStep> {
-        let at = time(self.at());
-        match self {
-            Self::Action(step) => Some(Self::Action(Step { at, ..step })),
-            Self::Clock(step) => Some(Self::Clock(ClockStep { at, ..step })),
-            Self::Hold(hold) => hold.retimed(time).map(Self::Hold),
-            Self::Reconfiguration(step) => {
-                Some(Self::Reconfiguration(Reconfiguration { at, ..step }))
+    pub fn retimed(mut self, time: impl Fn(Time) -> Time) -> Option<Step> {
+        self.at = time(self.at);
+        match &mut self.action {
+            Action::Hold(hold) => {
+                *hold = hold.retimed(time);
+                (self.at < hold.cutoff()).then_some(self)
             }
+            Action::Operation { .. }
+            | Action::Partition(_)
+            | Action::Heal
+            | Action::Nodes(_)
+            | Action::Clock(_)
+            | Action::Reconfigure(_) => Some(self),
         }
     }
 
@@ -138,117 +244,35 @@ impl TimedStep {
         mut self,
         nodes: &NodeNames,
         index: impl Fn(usize) -> Option<usize>,
-    ) -> Option<TimedStep> {
-        match &mut self {
-            Self::Action(step) => match &mut step.action {
-                Action::Operation { assignment: Assignment::Node(node), .. } => {
-                    *node = index(*node)?
-                }
-                Action::Operation { .. } | Action::Heal => {}
-                Action::Partition(partition) => {
-                    let link = |(from, to)| Some((index(from)?, index(to)?));
-                    *partition = Partition::blocking(
-                        partition.number,
-                        nodes,
-                        partition.pairs().filter_map(link),
-                    );
-                }
-                Action::Nodes(fault) => {
-                    fault.nodes = fault.nodes.iter().copied().filter_map(index).collect();
-                    return (!fault.nodes.is_empty()).then_some(self);
-                }
-            },
-            Self::Clock(step) => step.node = index(step.node)?,
-            Self::Hold(hold) => (hold.from, hold.to) = (index(hold.from)?, index(hold.to)?),
-            Self::Reconfiguration(step) => {
-                step.node = index(step.node).unwrap_or_default();
-                step.members = step.members.iter().copied().filter_map(index).collect();
-                return (!step.members.is_empty()).then_some(self);
+    ) -> Option<Step> {
+        match &mut self.action {
+            Action::Operation { assignment: Assignment::Node(node), .. } => *node = index(*node)?,
+            Action::Operation { .. } | Action::Heal => {}
+            Action::Partition(partition) => {
+                let link = |(from, to)| Some((index(from)?, index(to)?));
+                let links = partition.pairs().filter_map(link);
+                *partition = Partition::blocking(partition.number, nodes, links);
+            }
+            Action::Nodes(fault) => {
+                fault.nodes = fault.nodes.iter().copied().filter_map(index).collect();
+                return (!fault.nodes.is_empty()).then_some(self);
+            }
+            Action::Clock(change) => change.node = index(change.node)?,
+            Action::Hold(hold) => (hold.from, hold.to) = (index(hold.from)?, index(hold.to)?),
+            Action::Reconfigure(change) => {
+                change.node = index(change.node).unwrap_or_default();
+                change.members = change.members.iter().copied().filter_map(index).collect();
+                return (!change.members.is_empty()).then_some(self);
             }
         }
         Some(self)
     }
 }
 
-impl Scenario {
-    /// All steps in time order. At equal times, the order is clock steps, holds, reconfigurations, and then the rest.
-    pub fn timeline(&self) -> Vec<TimedStep> {
-        let actions = self.steps.iter().cloned().map(TimedStep::Action);
-        let mut timeline: Vec<TimedStep> = self.hidden_steps().chain(actions).collect();
-        if timeline.len() > self.steps.len() {
-            timeline.sort_by_key(TimedStep::at);
-        }
-        timeline
-    }
-
-    /// Creates a scenario with only these steps. Steps of the same `TimedStep` variant must be in time order.
-    pub fn from_timeline(timeline: impl IntoIterator<Item = TimedStep>) -> Scenario {
-        let mut scenario = Scenario::default();
-        for step in timeline {
-            match step {
-                TimedStep::Action(step) => scenario.steps.push(step),
-                TimedStep::Clock(step) => scenario.faults.clock_steps.push(step),
-                TimedStep::Hold(hold) => scenario.faults.holds.push(hold),
-                TimedStep::Reconfiguration(step) => scenario.faults.reconfigurations.push(step),
-            }
-        }
-        scenario
-    }
-
-    /// Replaces all steps, and keeps the message faults and the settings.
-    pub fn with_timeline(self, timeline: impl IntoIterator<Item = TimedStep>) -> Scenario {
-        let Scenario { steps, faults, .. } = Scenario::from_timeline(timeline);
-        let mut scenario = Scenario { steps, ..self };
-        (scenario.faults.clock_steps, scenario.faults.holds) = (faults.clock_steps, faults.holds);
-        scenario.faults.reconfigurations = faults.reconfigurations;
-        scenario
-    }
-
-    /// Replaces the message faults. Unlike assigning to `faults`, this keeps all steps.
-    pub fn with_message_faults(
-        mut self,
-        faults: impl IntoIterator<Item = (MessagePlace, MessageFault)>,
-    ) -> Scenario {
-        self.faults.replace(faults);
-        self
-    }
-
-    /// The clock steps of the timeline.
-    pub fn clock_steps(&self) -> &[ClockStep] {
-        &self.faults.clock_steps
-    }
-
-    /// Replaces the clock steps.
-    pub fn with_clock_steps(mut self, steps: Vec<ClockStep>) -> Scenario {
-        self.faults.clock_steps = steps;
-        self
-    }
-
-    /// The reconfigurations of the timeline.
-    pub fn reconfigurations(&self) -> &[Reconfiguration] {
-        &self.faults.reconfigurations
-    }
-
-    /// The number of steps in the timeline.
-    pub fn step_count(&self) -> usize {
-        self.steps.len() + self.hidden_steps().count()
-    }
-
-    /// When the main phase ends. Any fault that is still in force ends then too.
-    pub fn end(&self) -> Time {
-        self.time_limit.unwrap_or_else(|| {
-            let ends = self.hidden_steps().map(|step| step.until());
-            let last = ends.chain(self.steps.last().map(|step| step.at)).max().unwrap_or_default();
-            Time::ZERO + Duration::from_secs(last.since(Time::ZERO).as_secs() + 1)
-        })
-    }
-
-    fn hidden_steps(&self) -> impl Iterator<Item = TimedStep> {
-        let clocks = self.faults.clock_steps.iter().copied().map(TimedStep::Clock);
-        let holds = self.faults.holds.iter().copied().map(TimedStep::Hold);
-        clocks
-            .chain(holds)
-            .chain(self.reconfigurations().iter().cloned().map(TimedStep::Reconfiguration))
+impl From<ScheduledOperation> for Step {
+    fn from(planned: ScheduledOperation) -> Step {
+        let ScheduledOperation { time, assignment, request: Request { f, value } } = planned;
+        Step { at: time, action: Action::Operation { assignment, f, value } }
     }
 }
 
@@ -256,35 +280,32 @@ impl Scenario {
 mod tests {
     use super::*;
     use crate::clock::ClockError;
-    use crate::endpoint::Endpoint::Node;
+    use crate::plan::scenario::Scenario;
 
-    fn hold(link: (usize, usize)) -> TimedStep {
-        TimedStep::Hold(Hold::new(link, Time::from_millis(1), Time::from_millis(9)))
+    fn at_start(action: Action) -> Step {
+        Step { at: Time::ZERO, action }
     }
 
-    fn clock(node: usize) -> TimedStep {
-        TimedStep::Clock(ClockStep::new(Time::from_millis(2), node, ClockError::new(5, 0)))
+    fn hold(link: (usize, usize)) -> Step {
+        at_start(Action::Hold(Hold::new(link, Time::from_millis(9))))
+    }
+
+    fn clock(node: usize) -> Step {
+        at_start(Action::Clock(ClockChange { node, error: ClockError::new(5, 0) }))
     }
 
     #[test]
-    fn steps_and_message_faults_can_be_replaced_independently() {
-        let timeline = [
-            TimedStep::Action(Step { at: Time::ZERO, action: Action::Heal }),
-            hold((0, 1)),
-            clock(1),
-        ];
-        let lost = MessageFault { is_lost: true, ..MessageFault::default() };
-        let faults = [(MessagePlace { src: Node(0), dest: Node(1), nth: 1 }, lost)];
-        let scenario = Scenario::from_timeline(timeline.clone()).with_message_faults(faults);
-        assert_eq!(scenario.timeline(), timeline);
-        let scenario = scenario.with_timeline([]);
-        assert_eq!((scenario.step_count(), scenario.faults.iter().collect()), (0, faults.to_vec()));
+    fn simultaneous_steps_are_listed_as_clocks_holds_and_the_rest_as_written() {
+        let heal = at_start(Action::Heal);
+        let kill = at_start(Action::Nodes(NodeFault { verb: Verb::Kill, nodes: vec![0] }));
+        let scenario = Scenario::new([kill.clone(), hold((0, 1)), heal.clone(), clock(1)]);
+        assert_eq!(scenario.steps, [clock(1), hold((0, 1)), kill, heal]);
     }
 
     #[test]
     fn removing_a_node_removes_its_steps_and_renumbers_the_rest() {
         let without_n0 =
-            |step: TimedStep| step.renumbered(&NodeNames::numbered(2), |node| node.checked_sub(1));
+            |step: Step| step.renumbered(&NodeNames::numbered(2), |node| node.checked_sub(1));
         let steps = [hold((0, 1)), hold((2, 1)), clock(0), clock(2)].map(without_n0);
         assert_eq!(steps, [None, Some(hold((1, 0))), None, Some(clock(1))]);
     }

@@ -26,13 +26,13 @@ pub struct HeldLink {
 }
 
 /// Records the start of a hold.
-pub fn record(history: &mut History, hold: &Hold, nodes: &NodeNames) {
+pub fn record(history: &mut History, at: Time, hold: &Hold, nodes: &NodeNames) {
     let (from, to) = (&nodes[hold.from], &nodes[hold.to]);
     let mut value = json!({"from": from, "to": to, "until": hold.until.nanos()});
     if hold.cutoff() < hold.until {
         value["sent-before"] = hold.cutoff().nanos().into();
     }
-    history.nemesis(hold.at, HOLD, Value::Json(value));
+    history.nemesis(at, HOLD, Value::Json(value));
 }
 
 /// The holds of a run, ordered by start time.
@@ -76,8 +76,8 @@ mod tests {
     fn the_summary_of_a_hold_says_which_messages_it_held() {
         let [at, cutoff, until] =
             [1, 2, 3].map(|seconds| Time::from_nanos(seconds * 1_000_000_000));
-        let (mut history, hold) = (History::default(), Hold::new((1, 0), at, until));
-        record(&mut history, &hold.only_sent_before(cutoff), &NodeNames::numbered(2));
+        let (mut history, hold) = (History::default(), Hold::new((1, 0), until));
+        record(&mut history, at, &hold.only_sent_before(cutoff), &NodeNames::numbered(2));
         assert_eq!(
             describe(&history),
             ["1.000 s to 3.000 s: n1's messages to n0, if sent before 2.000 s"]

@@ -162,7 +162,7 @@ fn bugs_that_need_a_race_or_a_late_message_shrink_to_a_few_steps() {
         let case =
             shrink(Effort::Full, &wrong.program, &wrong.options(), seed, |_| true).unwrap().case;
         assert!(
-            case.operations().len() + case.scenario.faults.iter().count() <= 5,
+            case.operations().len() + case.scenario.message_faults.iter().count() <= 5,
             "{name}: {case:?}"
         );
     }

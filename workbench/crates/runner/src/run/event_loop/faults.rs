@@ -1,31 +1,76 @@
-//! Clock faults: sets the wall clocks of simulated nodes.
+//! Schedules the plan's faults, and injects each one when it is due.
 
-use world::record::clocks::{record, record_unread};
+use world::clock::ClockChange;
+use world::network::hold::Hold;
+use world::plan::step::{Action, Step, Track};
+use world::record::{clocks, holds};
 use world::time::Time;
 
 use super::{EventLoop, Scheduled};
 use crate::system;
 
 impl EventLoop<'_> {
-    pub(super) fn plan_clock_steps(&mut self) {
-        if let Some(time) = self.plan.next_clock_step_time() {
-            self.queue.add(self.instant(time), Scheduled::ClockSteps(time));
+    /// Schedules the next step of `track`.
+    pub(super) fn plan_faults(&mut self, track: Track) {
+        // In a very large cluster, sampling a partition can take seconds, which mustn't count as a stall.
+        if let Some(time) = self.watchdog.without_rounds(|| self.plan.next_fault_time(track)) {
+            self.queue.add(self.instant(time), Scheduled::Faults(track, time));
         }
+    }
+
+    /// Injects the next step of `track`, if it is planned by `time`. For an eager track, injects all such steps.
+    pub fn inject_faults(&mut self, track: Track, time: Time) {
+        while let Some(step) = self.plan.take_fault(track, time) {
+            self.inject(step);
+            if !track.is_eager() {
+                break;
+            }
+        }
+    }
+
+    /// Injects the faults that must precede an operation at `time`, even if the operation was scheduled first.
+    pub(super) fn inject_eager_faults(&mut self, time: Time) {
+        for track in self.plan.tracks().into_iter().filter(|track| track.is_eager()) {
+            self.inject_faults(track, time);
+        }
+    }
+
+    /// The history records the planned time, even if a real timer fires a millisecond late. The difference doesn't
+    /// matter, because no message is handled between the planned time and the fault.
+    pub(super) fn inject(&mut self, Step { at, action }: Step) {
+        match action {
+            Action::Operation { .. } => unreachable!("an operation is on no track"),
+            Action::Partition(partition) => {
+                self.start_partition(at, partition);
+                self.show_status();
+            }
+            Action::Heal => {
+                self.stop_partition(at);
+                self.show_status();
+            }
+            Action::Nodes(fault) => self.inject_node_fault(at, fault),
+            Action::Clock(change) => self.set_clock(at, change),
+            Action::Hold(hold) => self.start_hold(at, hold),
+            Action::Reconfigure(change) => self.request_change(&change),
+        }
+    }
+
+    fn set_clock(&mut self, at: Time, ClockChange { node, error }: ClockChange) {
+        system::with(|system| system.clocks.borrow_mut().set_error(node, error));
+        clocks::record(&mut self.history, at, &self.settings.nodes[node], error);
+    }
+
+    fn start_hold(&mut self, at: Time, hold: Hold) {
+        let (cutoff, release) = (self.instant(hold.cutoff()), self.instant(hold.until));
+        self.network.hold(hold.from, hold.to, cutoff, release);
+        holds::record(&mut self.history, at, &hold, &self.settings.nodes);
     }
 
     /// Clock faults have no effect if no node reads its wall clock. In that case, adds a note to the history, so that
     /// the report doesn't blame a failure on the clock faults.
     pub(super) fn record_unread_clocks(&mut self) {
         if system::with(|system| system.clocks.borrow().are_errors_unread()) == Some(true) {
-            record_unread(&mut self.history);
-        }
-    }
-
-    /// Applies all changes to the nodes' clocks that are planned up to `time`.
-    pub fn set_clocks(&mut self, time: Time) {
-        while let Some(step) = self.plan.take_clock_step(time) {
-            system::with(|system| system.clocks.borrow_mut().set_error(step.node, step.error));
-            record(&mut self.history, step.at, &self.settings.nodes[step.node], step.error);
+            clocks::record_unread(&mut self.history);
         }
     }
 }

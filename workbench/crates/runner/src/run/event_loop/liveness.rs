@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use world::error::Error;
 use world::membership::Standing;
-use world::plan::nemesis::NemesisAction;
 use world::record::liveness::{record, record_one_node};
 use world::time::Time;
 
@@ -34,7 +33,10 @@ impl EventLoop<'_> {
         let nodes = &self.settings.nodes;
         self.begin_phase(self.status.phase);
         let partition = check.partition(self.partitions.len(), nodes);
-        self.act(start, partition.map_or(NemesisAction::Stop, NemesisAction::Start));
+        match partition {
+            Some(partition) => self.start_partition(start, partition),
+            None => self.stop_partition(start),
+        }
         self.end_outages(start);
         let majority: Vec<&str> = check.majority().iter().map(|&node| &nodes[node]).collect();
         let all: Vec<&str> = nodes.iter().collect();

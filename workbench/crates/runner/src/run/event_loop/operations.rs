@@ -43,10 +43,7 @@ impl EventLoop<'_> {
 
     /// Gives an operation that is due to a worker, and schedules the plan's next operation.
     pub(super) fn start_operation(&mut self, planned: ScheduledOperation) {
-        // Faults that are planned for the same time are injected before the operation.
-        self.inject_node_faults(planned.time);
-        self.set_clocks(planned.time);
-        self.start_holds(planned.time);
+        self.inject_eager_faults(planned.time);
 
         // Not every operation comes from the plan. For example, the liveness check schedules operations after the plan
         // has ended. Such an operation must not cause us to take another one from the plan.

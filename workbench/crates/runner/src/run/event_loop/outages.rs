@@ -51,25 +51,15 @@ pub(super) struct NodeState {
 }
 
 impl EventLoop<'_> {
-    pub(super) fn plan_node_faults(&mut self) {
-        if let Some(time) = self.plan.next_node_fault_time() {
-            self.queue.add(self.instant(time), Scheduled::NodeFaults(time));
-        }
-    }
-
-    /// Injects all node faults that are planned up to `time`.
-    pub(super) fn inject_node_faults(&mut self, time: Time) {
-        while let Some((time, fault)) = self.plan.take_node_fault(time) {
-            self.inject(time, fault);
-        }
-    }
-
     /// Resumes all paused nodes, and restarts all killed ones.
     pub fn end_outages(&mut self, time: Time) {
         for (kind, verb) in [(OutageKind::Paused, Verb::Resume), (OutageKind::Killed, Verb::Start)]
         {
             if self.nodes.iter().any(|node| node.outage == Some(kind) && !node.is_destroyed) {
-                self.inject(time, NodeFault { verb, nodes: (0..self.nodes.len()).collect() });
+                self.inject_node_fault(
+                    time,
+                    NodeFault { verb, nodes: (0..self.nodes.len()).collect() },
+                );
             }
         }
     }
@@ -102,7 +92,7 @@ impl EventLoop<'_> {
         self.show_outages();
     }
 
-    fn inject(&mut self, time: Time, NodeFault { verb, nodes }: NodeFault) {
+    pub(super) fn inject_node_fault(&mut self, time: Time, NodeFault { verb, nodes }: NodeFault) {
         let names = &self.settings.nodes;
         let mut hit = vec![];
         for &node in &nodes {

@@ -54,7 +54,7 @@ fn operations(settings: &RunSettings, plan: &Plan) -> u64 {
 
 /// The network, which takes the faults of single messages out of `plan`.
 pub(super) fn network(settings: &RunSettings, plan: &mut Plan, seed: u64) -> Network {
-    let mut network = Network::new(settings.conditions, plan.take_faults(), seed);
+    let mut network = Network::new(settings.conditions, plan.take_message_faults(), seed);
     if let Some(delays) = &plan.delays {
         network.track_delays(delays);
     }

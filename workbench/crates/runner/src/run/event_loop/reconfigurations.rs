@@ -11,7 +11,6 @@ use world::error::Error;
 use world::json::fields::Fields;
 use world::membership::Standing::{Joining, Member, Removed};
 use world::membership::{Membership, Reconfiguration};
-use world::plan::nemesis::NemesisAction;
 use world::record::history::Failure;
 use world::record::membership::{MembershipEvent, RECONFIGURE};
 use world::time::Time;
@@ -96,17 +95,10 @@ impl EventLoop<'_> {
         }
     }
 
-    pub(super) fn begin_reconfigurations(&mut self) {
+    pub(super) fn record_initial_members(&mut self) {
         let Some(operator) = &self.operator else { return };
         let members = self.names(&operator.initial_members);
         MembershipEvent::Initial { members }.record(&mut self.history, Time::ZERO);
-        self.plan_reconfiguration();
-    }
-
-    pub(super) fn plan_reconfiguration(&mut self) {
-        if let Some(step) = self.plan.next_reconfiguration() {
-            self.queue.add(self.instant(step.at), Scheduled::Reconfiguration(Box::new(step)));
-        }
     }
 
     /// Starts a change, which replaces any pending change. Does nothing if `step` lists only nodes that were removed.
@@ -199,7 +191,7 @@ impl EventLoop<'_> {
                 self.plan.liveness.as_ref().map_or(Duration::ZERO, |check| 2 * check.limit());
             let (since, deadline) = (end, end + limit.max(MIN_TIME_TO_FINISH));
             if self.status.partition.is_some() {
-                self.act(since, NemesisAction::Stop);
+                self.stop_partition(since);
             }
             self.end_outages(since);
             // This wait can't hang: a retry is always scheduled, and each retry rechecks the deadline.

@@ -7,7 +7,6 @@ use world::error::Error;
 use world::plan::downtime::DowntimeCheck;
 use world::plan::generator::{Assignment, ScheduledOperation};
 use world::plan::liveness::PROBE_INTERVAL;
-use world::plan::nemesis::NemesisAction;
 use world::record::history::Value;
 use world::record::steady_state::{DiskSizes, DiskWrites, Measurement, STEADY_STATE};
 use world::time::Time;
@@ -93,10 +92,10 @@ impl EventLoop<'_> {
 
     async fn measure_downtime(&mut self, check: &DowntimeCheck) -> Result<(), Error> {
         let (nodes, healed) = (&self.settings.nodes, self.phase_end());
-        self.act(healed, NemesisAction::Stop);
+        self.stop_partition(healed);
         let failed = healed + check.period();
         self.advance_until(failed).await?;
-        self.act(failed, NemesisAction::Start(check.partition(self.partitions.len(), nodes)));
+        self.start_partition(failed, check.partition(self.partitions.len(), nodes));
         for probe in check.probes(failed, self.session.as_ref(), &self.history) {
             self.schedule(probe);
         }
@@ -104,8 +103,7 @@ impl EventLoop<'_> {
         self.advance_until(start).await?;
         window.record(&mut self.history, start);
         if let Some(rejoins) = window.rejoins {
-            self.queue
-                .add(self.instant(rejoins), Scheduled::NemesisAction(rejoins, NemesisAction::Stop));
+            self.queue.add(self.instant(rejoins), Scheduled::Heal(rejoins));
         }
         self.advance_until(window.until).await?;
         self.advance_while(Self::any_busy).await

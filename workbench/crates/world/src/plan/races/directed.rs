@@ -20,7 +20,8 @@ use serde_json::{Value as Json, json};
 use crate::network::hold::Hold;
 use crate::network::partition::Partition;
 use crate::plan::generator::Assignment;
-use crate::plan::scenario::{Action, Scenario, Step, TimedStep};
+use crate::plan::scenario::Scenario;
+use crate::plan::step::{Action, Step};
 use crate::plan::{Draw, Plan};
 use crate::random;
 use crate::time::Time;
@@ -106,8 +107,7 @@ impl DirectedRace {
             DirectedRace::LaggingConsumers => script.lagging_consumers(),
             DirectedRace::UnusualValues => script.unusual_values(),
         }
-        script.steps.sort_by_key(TimedStep::at);
-        Scenario { time_limit: Some(end), ..Scenario::default() }.with_timeline(script.steps)
+        Scenario { time_limit: Some(end), ..Scenario::new(script.steps) }
     }
 }
 
@@ -116,7 +116,7 @@ struct Script<'a> {
     session: &'a mut dyn Session,
     rng: StdRng,
     end: Time,
-    steps: Vec<TimedStep>,
+    steps: Vec<Step>,
 }
 
 impl Script<'_> {
@@ -128,7 +128,7 @@ impl Script<'_> {
         let links = one.iter().flat_map(|&a| other.iter().flat_map(move |&b| [(a, b), (b, a)]));
         let action = Action::Partition(Partition::blocking(0, &self.draw.nodes, links));
         let at = Time::ZERO + GAP * self.rng.random_range(0..REQUESTS / 3);
-        self.steps.push(TimedStep::Action(Step { at, action }));
+        self.steps.push(Step { at, action });
         let receivers = if self.rng.random() { one } else { &nodes };
         for (turn, &node) in (0..REQUESTS).zip(receivers.iter().cycle()) {
             self.generate(Time::ZERO + GAP * turn, node);
@@ -143,7 +143,8 @@ impl Script<'_> {
             |millis| Time::ZERO + (self.end.since(Time::ZERO) - Duration::from_millis(millis));
         let (held, last) = (before_end(self.rng.random_range(300..=900)), before_end(10));
         for peer in (0..self.draw.nodes.count()).filter(|peer| *peer != writer) {
-            self.steps.push(TimedStep::Hold(Hold::new((peer, writer), held, self.end)));
+            let action = Action::Hold(Hold::new((peer, writer), self.end));
+            self.steps.push(Step { at: held, action });
         }
         (0..REQUESTS).for_each(|turn| self.generate(Time::ZERO + 2 * GAP * turn, writer));
         (0..BURST).for_each(|_| self.generate(last, writer));
@@ -193,10 +194,7 @@ impl Script<'_> {
     }
 
     fn add(&mut self, at: Time, assignment: Assignment, Request { f, value }: Request) {
-        self.steps.push(TimedStep::Action(Step {
-            at,
-            action: Action::Operation { assignment, f, value },
-        }));
+        self.steps.push(Step { at, action: Action::Operation { assignment, f, value } });
     }
 }
 

@@ -21,7 +21,8 @@ use crate::plan::Draw;
 use crate::plan::churn::DOWNTIME;
 use crate::plan::generator::Assignment;
 use crate::plan::node_faults::NodeFault;
-use crate::plan::scenario::{Action, Scenario, Step};
+use crate::plan::scenario::Scenario;
+use crate::plan::step::{Action, Step};
 use crate::random;
 use crate::record::outages::{OutageKind, Verb};
 use crate::time::Time;
@@ -79,8 +80,7 @@ impl GeneralRace {
         }
         let mut steps = plan.steps;
         steps.retain(|step| step.at < end);
-        steps.sort_by_key(|step| step.at);
-        Scenario { steps, time_limit: Some(end), ..Scenario::default() }
+        Scenario { time_limit: Some(end), ..Scenario::new(steps) }
     }
 }
 

@@ -16,7 +16,8 @@ use crate::plan::Draw;
 use crate::plan::churn::DOWNTIME;
 use crate::plan::generator::Assignment;
 use crate::plan::node_faults::NodeFault;
-use crate::plan::scenario::{Action, Scenario, Step, TimedStep};
+use crate::plan::scenario::Scenario;
+use crate::plan::step::{Action, Step};
 use crate::random;
 use crate::record::outages::Verb;
 use crate::time::Time;
@@ -63,7 +64,7 @@ pub(super) struct Planner {
     order: Vec<usize>,
     now: Time,
     end: Time,
-    steps: Vec<TimedStep>,
+    steps: Vec<Step>,
     partitions: usize,
     key: i64,
     /// The value of the next write, and the amount to add to that value after each write.
@@ -91,7 +92,7 @@ impl Planner {
     /// Returns the scenario. Keeps only the steps that end before the time limit.
     pub fn finish(mut self) -> Scenario {
         self.steps.retain(|step| step.until() < self.end);
-        Scenario { time_limit: Some(self.end), ..Scenario::from_timeline(self.steps) }
+        Scenario { time_limit: Some(self.end), ..Scenario::new(self.steps) }
     }
 
     /// Chooses new groups and a new key. In half of the rounds, the written values count down. If they always counted
@@ -168,7 +169,7 @@ impl Planner {
     }
 
     fn push(&mut self, action: Action) {
-        self.steps.push(TimedStep::Action(Step { at: self.now, action }));
+        self.steps.push(Step { at: self.now, action });
     }
 
     /// Starts a partition in which the first group of each pair can't reach the second.
@@ -195,10 +196,11 @@ impl Planner {
 
     /// Holds back messages from one group to another until the time `release`. `sent` is the range of their send times.
     pub fn hold(&mut self, sent: Range<Time>, from: Group, to: Group, release: Time) {
-        let hold = |link| Hold::new(link, sent.start, release).only_sent_before(sent.end);
+        let hold = |link| Hold::new(link, release).only_sent_before(sent.end);
         let holds: Vec<Hold> =
             self.links(from, to).filter(|_| !sent.is_empty()).map(hold).collect();
-        self.steps.extend(holds.into_iter().map(TimedStep::Hold));
+        let step = |hold| Step { at: sent.start, action: Action::Hold(hold) };
+        self.steps.extend(holds.into_iter().map(step));
     }
 
     /// Kills the nodes of `groups`, starts them again, and waits long enough for them to receive `init`.

@@ -62,7 +62,7 @@ impl<'a> Entries<'a> {
     }
 
     /// Fails if any entries are left. `all` lists the valid keys, for the error.
-    pub fn end(self, all: &str) -> Result<(), Mistake> {
+    pub fn end(&self, all: &str) -> Result<(), Mistake> {
         let Some((key, item)) = self.left.first_key_value() else { return Ok(()) };
         let what = format!("`{key}` is not allowed here: {} takes {all}", self.what);
         Err(Mistake::new(item.span(), what))

@@ -18,33 +18,26 @@ mod file;
 mod nodes;
 mod read;
 mod text;
-mod timeline;
 mod write;
+
+use std::time::Duration;
 
 pub use file::JUDGED_AS;
 pub use file::{DEFAULT_SEED, ScenarioFile};
 pub use read::Setting;
-use serde_json::Value as Json;
-pub use timeline::{FaultKind, TimedStep};
 pub use write::render;
 
-use super::generator::{Assignment, ScheduledOperation};
-use super::node_faults::NodeFault;
+use super::step::{Step, StepKind};
 use crate::network::faults::MessageFaults;
-use crate::network::partition::Partition;
 use crate::time::Time;
-use crate::workload::Request;
 
 /// The operations and faults of a run, in time order.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct Scenario {
-    /// The operations, partitions and node faults. [`Scenario::timeline`] also includes the other kinds of step.
+    /// The steps, in the order that [`Scenario::new`] gives them.
     pub steps: Vec<Step>,
-    /// The faults of individual messages. To replace them, use [`Scenario::with_message_faults`].
-    ///
-    /// This field also stores the steps that change clocks, hold back messages or change the membership.
-    /// Assigning to the field would delete those steps.
-    pub faults: MessageFaults,
+    /// The faults of individual messages.
+    pub message_faults: MessageFaults,
     /// When the main phase ends. The default is the next whole second after the last step.
     pub time_limit: Option<Time>,
     /// When the final operations start. The default is after the main phase and the recovery time.
@@ -53,38 +46,40 @@ pub struct Scenario {
     pub final_order: Option<Vec<usize>>,
 }
 
-/// An action and its time.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Step {
-    /// When the action happens.
-    pub at: Time,
-    /// What happens.
-    pub action: Action,
-}
+impl Scenario {
+    /// A scenario with only these steps. It sorts them by time, and puts standalone faults first at equal times.
+    pub fn new(steps: impl IntoIterator<Item = Step>) -> Scenario {
+        let mut steps = Vec::from_iter(steps);
+        steps.sort_by_key(|step| (step.at, step.kind().rank()));
+        Scenario { steps, ..Scenario::default() }
+    }
 
-/// What happens in a step.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Action {
-    /// A client sends a request to a node.
-    Operation {
-        /// Which client sends it.
-        assignment: Assignment,
-        /// The name of the operation in the history: `broadcast`, `read`, …
-        f: &'static str,
-        /// Its argument, if it takes one.
-        value: Option<Json>,
-    },
-    /// A partition starts, and replaces any other.
-    Partition(Partition),
-    /// The network heals.
-    Heal,
-    /// Nodes are killed, started, paused or resumed.
-    Nodes(NodeFault),
-}
+    /// A copy with other steps, which are sorted as in [`Scenario::new`].
+    pub fn with_steps(&self, steps: impl IntoIterator<Item = Step>) -> Scenario {
+        Scenario {
+            message_faults: self.message_faults.clone(),
+            time_limit: self.time_limit,
+            final_time: self.final_time,
+            final_order: self.final_order.clone(),
+            ..Scenario::new(steps)
+        }
+    }
 
-impl From<ScheduledOperation> for Action {
-    fn from(planned: ScheduledOperation) -> Action {
-        let ScheduledOperation { assignment, request: Request { f, value }, .. } = planned;
-        Action::Operation { assignment, f, value }
+    /// The steps of one kind.
+    pub fn steps_of(&self, kind: StepKind) -> impl Iterator<Item = &Step> {
+        self.steps.iter().filter(move |step| step.kind() == kind)
+    }
+
+    /// Whether there is a step of this kind.
+    pub fn has(&self, kind: StepKind) -> bool {
+        self.steps_of(kind).next().is_some()
+    }
+
+    /// When the main phase ends. Any fault that is still in force ends then too.
+    pub fn end(&self) -> Time {
+        self.time_limit.unwrap_or_else(|| {
+            let last = self.steps.iter().map(Step::until).max().unwrap_or_default();
+            Time::ZERO + Duration::from_secs(last.since(Time::ZERO).as_secs() + 1)
+        })
     }
 }

@@ -1,20 +1,19 @@
 //! Reads the steps and faults of a scenario.
 
-use std::time::Duration;
-
 use toml::de::DeTable;
 
+use super::Scenario;
 use super::entries::{Entries, array, json, millis, signed, string, time, whole};
 use super::text::{Item, Mistake};
-use super::{Action, Scenario, Step, TimedStep};
-use crate::clock::{ClockError, ClockStep};
+use crate::clock::{ClockChange, ClockError};
 use crate::endpoint::Endpoint;
 use crate::membership::Reconfiguration;
 use crate::names::NodeNames;
-use crate::network::faults::{MessageFault, MessagePlace};
+use crate::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use crate::network::hold::Hold;
 use crate::plan::generator::Assignment;
 use crate::plan::node_faults::NodeFault;
+use crate::plan::step::{Action, Step, StepKind};
 use crate::record::clocks::CLOCK;
 use crate::record::holds::HOLD;
 use crate::record::membership::RECONFIGURE;
@@ -42,20 +41,14 @@ pub fn read(
     let session = workload.session(setting.options);
     let mut reader = Reader { setting, workload, session, partitions: 0 };
 
-    let steps = reader.timeline(list(file, "steps")?)?;
-    let messages = reader.faulty_messages(list(file, "messages")?)?;
+    let steps = reader.steps(list(file, "steps")?)?;
+    let message_faults = reader.message_faults(list(file, "messages")?)?;
     let time_limit = file.get("time-limit").map(time).transpose()?;
     let final_time = file.get("final-read").map(time).transpose()?;
     let final_order = file.get("final-order").map(|item| reader.final_order(item)).transpose()?;
 
-    let faults = messages.iter().map(|message| (message.place, message.fault));
-    let mut scenario =
-        Scenario { time_limit, final_time, final_order, ..Scenario::from_timeline(steps) }
-            .with_message_faults(faults);
-    for message in messages {
-        scenario.faults.set_duplicate_latency(message.place, message.duplicate_latency);
-    }
-
+    let scenario =
+        Scenario { message_faults, time_limit, final_time, final_order, ..Scenario::new(steps) };
     reader.check_end(file, &scenario)?;
     Ok(scenario)
 }
@@ -68,13 +61,6 @@ fn list<'a>(file: &'a DeTable<'a>, key: &str) -> Result<&'a [Item<'a>], Mistake>
     }
 }
 
-/// An item of the list `messages`.
-struct FaultyMessage {
-    place: MessagePlace,
-    fault: MessageFault,
-    duplicate_latency: Option<Duration>,
-}
-
 pub(super) struct Reader<'a> {
     pub setting: Setting<'a>,
     workload: &'a dyn Workload,
@@ -84,13 +70,14 @@ pub(super) struct Reader<'a> {
 
 impl Reader<'_> {
     /// Parses the list `steps`, which must be in time order.
-    fn timeline(&mut self, items: &[Item]) -> Result<Vec<TimedStep>, Mistake> {
+    fn steps(&mut self, items: &[Item]) -> Result<Vec<Step>, Mistake> {
         let mut steps = vec![];
         let mut previous = Time::ZERO;
         for item in items {
             let mut entries = Entries::of(item, "a step")?;
             let at = time(entries.need("at", "a time in seconds")?)?;
-            steps.extend(self.timed_steps(at, entries)?);
+            let actions = self.actions(at, &mut entries)?;
+            steps.extend(actions.into_iter().map(|action| Step { at, action }));
 
             if at < previous {
                 let what = format!(
@@ -103,63 +90,68 @@ impl Reader<'_> {
         Ok(steps)
     }
 
-    /// Parses one item of `steps`. A clock fault becomes a step for each node, and a hold a step for each link.
-    fn timed_steps(&mut self, at: Time, mut entries: Entries) -> Result<Vec<TimedStep>, Mistake> {
-        if let Some(nodes) = entries.take(CLOCK) {
-            Ok(self.clock(at, nodes, entries)?.into_iter().map(TimedStep::Clock).collect())
-        } else if let Some(links) = entries.take(HOLD) {
-            Ok(self.hold(at, links, entries)?.into_iter().map(TimedStep::Hold).collect())
-        } else if let Some(members) = entries.take(RECONFIGURE) {
-            Ok(vec![TimedStep::Reconfiguration(self.reconfiguration(at, members, entries)?)])
-        } else {
-            Ok(vec![TimedStep::Action(self.step(at, entries)?)])
+    /// Parses one item of `steps`. A clock fault becomes an action for each node, and a hold an action for each link.
+    fn actions(&mut self, at: Time, entries: &mut Entries) -> Result<Vec<Action>, Mistake> {
+        use StepKind::*;
+        // Each kind's parser returns no actions if the item doesn't have that kind's key.
+        for kind in [Clock, Hold, Reconfiguration, Partition, Operation, Kill, Pause] {
+            let actions = match kind {
+                Clock => self.clock(entries)?,
+                Hold => self.hold(at, entries)?,
+                Reconfiguration => self.reconfiguration(entries)?,
+                Partition => self.partition_or_heal(entries)?,
+                Operation => self.operation(entries)?,
+                Kill => self.node_fault([Verb::Kill, Verb::Start], entries)?,
+                Pause => self.node_fault([Verb::Pause, Verb::Resume], entries)?,
+            };
+            if !actions.is_empty() {
+                entries.end("at, node, op and value, or at and one of partition, heal, hold, kill, start, pause, resume, clock and reconfigure")?;
+                return Ok(actions);
+            }
         }
+        let others = "or `partition`, `heal`, `hold`, `kill`, `start`, `pause`, `resume`, `clock` or `reconfigure`: what happens";
+        Err(entries.missing("op", others))
     }
 
     /// Parses the list `messages`, in which a message may appear only once.
-    fn faulty_messages(&self, items: &[Item]) -> Result<Vec<FaultyMessage>, Mistake> {
-        let mut messages: Vec<FaultyMessage> = vec![];
+    fn message_faults(&self, items: &[Item]) -> Result<MessageFaults, Mistake> {
+        let mut faults = MessageFaults::default();
         for item in items {
-            let message = self.fault(item)?;
-            if messages.iter().any(|earlier| earlier.place == message.place) {
+            let (place, fault) = self.fault(item)?;
+            if faults.insert(place, fault).is_some() {
                 return Err(Mistake::new(item.span(), "this message is listed twice"));
             }
-            messages.push(message);
         }
-        Ok(messages)
+        Ok(faults)
     }
 
-    fn step(&mut self, at: Time, mut entries: Entries) -> Result<Step, Mistake> {
-        let action = if let Some(sides) = entries.take("partition") {
+    /// Parses a step such as `partition = "n0 | n1 n2"` or `heal = true`.
+    fn partition_or_heal(&mut self, entries: &mut Entries) -> Result<Vec<Action>, Mistake> {
+        if let Some(sides) = entries.take("partition") {
             let partition = self.partition(sides)?;
             self.partitions += 1;
-            Action::Partition(partition)
-        } else if entries.truth("heal")? {
-            Action::Heal
-        } else if let Some(op) = entries.take("op") {
-            self.operation(op, &mut entries)?
-        } else if let Some((verb, nodes)) =
-            Verb::ALL.into_iter().find_map(|verb| Some((verb, entries.take(verb.name())?)))
-        {
-            Action::Nodes(NodeFault { verb, nodes: self.nodes(verb.name(), nodes)? })
-        } else {
-            let others = "or `partition`, `heal`, `hold`, `kill`, `start`, `pause`, `resume`, `clock` or `reconfigure`: what happens";
-            return Err(entries.missing("op", others));
-        };
-        entries.end("at, node, op and value, or at and one of partition, heal, hold, kill, start, pause, resume, clock and reconfigure")?;
-        Ok(Step { at, action })
+            return Ok(vec![Action::Partition(partition)]);
+        }
+        Ok(if entries.truth("heal")? { vec![Action::Heal] } else { vec![] })
+    }
+
+    /// Parses a step such as `kill = "n0 n1"`, whose key is one of `verbs`.
+    fn node_fault(&self, verbs: [Verb; 2], entries: &mut Entries) -> Result<Vec<Action>, Mistake> {
+        for verb in verbs {
+            if let Some(nodes) = entries.take(verb.name()) {
+                let nodes = self.nodes(verb.name(), nodes)?;
+                return Ok(vec![Action::Nodes(NodeFault { verb, nodes })]);
+            }
+        }
+        Ok(vec![])
     }
 
     /// Parses a step such as `clock = "n0 n1", offset = -0.25, drift = 0.01`.
-    fn clock(
-        &self,
-        at: Time,
-        nodes: &Item,
-        mut entries: Entries,
-    ) -> Result<Vec<ClockStep>, Mistake> {
+    fn clock(&self, entries: &mut Entries) -> Result<Vec<Action>, Mistake> {
         // About thirty years, in seconds.
         const MAX_OFFSET: f64 = 1e9;
         const MAX_DRIFT: f64 = 0.5;
+        let Some(nodes) = entries.take(CLOCK) else { return Ok(vec![]) };
         let (nodes, [offset, drift]) =
             (self.nodes(CLOCK, nodes)?, ["offset", "drift"].map(|key| entries.take(key)));
         let missing = entries.missing("offset", "how many seconds the clock is ahead, or `drift`");
@@ -173,11 +165,12 @@ impl Reader<'_> {
             signed("drift", item, MAX_DRIFT, "the seconds gained per second")
         })?;
         let error = ClockError::in_seconds(offset, drift);
-        Ok(nodes.into_iter().map(|node| ClockStep::new(at, node, error)).collect())
+        Ok(nodes.into_iter().map(|node| Action::Clock(ClockChange { node, error })).collect())
     }
 
     /// Parses a step such as `hold = "n1 -> n0", sent-before = 1.2, until = 2.5`.
-    fn hold(&self, at: Time, item: &Item, mut entries: Entries) -> Result<Vec<Hold>, Mistake> {
+    fn hold(&self, at: Time, entries: &mut Entries) -> Result<Vec<Action>, Mistake> {
+        let Some(item) = entries.take(HOLD) else { return Ok(vec![]) };
         let links = self.links(HOLD, item)?;
         if links.is_empty() {
             let what = "this hold has no link between two nodes. Write \"n0 -> n1\" for one way, or \
@@ -199,26 +192,24 @@ impl Reader<'_> {
             );
             return Err(Mistake::new(item.span(), what));
         }
-        let hold = |link| Hold::new(link, at, until).only_sent_before(cutoff);
+        let hold = |link| Action::Hold(Hold::new(link, until).only_sent_before(cutoff));
         Ok(links.into_iter().map(hold).collect())
     }
 
     /// Parses a step such as `reconfigure = "n1 n2 n3", node = "n1", grace-period = 2`.
-    fn reconfiguration(
-        &self,
-        at: Time,
-        members: &Item,
-        mut entries: Entries,
-    ) -> Result<Reconfiguration, Mistake> {
+    fn reconfiguration(&self, entries: &mut Entries) -> Result<Vec<Action>, Mistake> {
+        let Some(members) = entries.take(RECONFIGURE) else { return Ok(vec![]) };
         let members = self.nodes(RECONFIGURE, members)?;
         let node = entries.take("node").map_or(Ok(0), |node| self.node(node))?;
         let grace_period =
             entries.take("grace-period").map_or(Ok(Time::ZERO), time)?.since(Time::ZERO);
         entries.end("at, reconfigure, node and grace-period")?;
-        Ok(Reconfiguration { at, members, node, grace_period })
+        Ok(vec![Action::Reconfigure(Reconfiguration { members, node, grace_period })])
     }
 
-    fn operation(&mut self, op: &Item, entries: &mut Entries) -> Result<Action, Mistake> {
+    /// Parses a step such as `node = "n0", op = "broadcast", value = 3`.
+    fn operation(&mut self, entries: &mut Entries) -> Result<Vec<Action>, Mistake> {
+        let Some(op) = entries.take("op") else { return Ok(vec![]) };
         let assignment = match (entries.take("node"), entries.take("worker")) {
             (Some(node), None) => Assignment::Node(self.node(node)?),
             (None, Some(worker)) => Assignment::Turn(self.worker(worker)?),
@@ -239,7 +230,7 @@ impl Reader<'_> {
             return Err(Mistake::new(op.span(), what));
         };
         match self.session.request(f, value.as_ref()) {
-            Ok(Request { f, value }) => Ok(Action::Operation { assignment, f, value }),
+            Ok(Request { f, value }) => Ok(vec![Action::Operation { assignment, f, value }]),
             Err(what) => Err(Mistake::new(entries.span(), what)),
         }
     }
@@ -273,7 +264,7 @@ impl Reader<'_> {
     }
 
     /// Parses an entry of `messages`.
-    fn fault(&self, item: &Item) -> Result<FaultyMessage, Mistake> {
+    fn fault(&self, item: &Item) -> Result<(MessagePlace, MessageFault), Mistake> {
         let mut entries = Entries::of(item, "a message")?;
         let src = self.server(entries.need("from", "the sender")?)?;
         let dest = self.server(entries.need("to", "the receiver")?)?;
@@ -301,8 +292,7 @@ impl Reader<'_> {
                         `latency = 250` in milliseconds";
             return Err(Mistake::new(item.span(), what));
         }
-        let fault = MessageFault { is_lost, is_duplicated, latency };
-        Ok(FaultyMessage { place, fault, duplicate_latency })
+        Ok((place, MessageFault { is_lost, is_duplicated, latency, duplicate_latency }))
     }
 
     fn server(&self, item: &Item) -> Result<Endpoint, Mistake> {
@@ -322,7 +312,7 @@ impl Reader<'_> {
         let end = scenario.end();
         if let Some(item) = file.get("time-limit")
             && let Some(last) =
-                scenario.timeline().last().map(TimedStep::at).filter(|last| *last >= end)
+                scenario.steps.last().map(|step| step.at).filter(|last| *last >= end)
         {
             let what = format!("the last step is at {last}, so it would never happen");
             return Err(Mistake::new(item.span(), what));

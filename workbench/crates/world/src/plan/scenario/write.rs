@@ -2,8 +2,8 @@
 
 use serde_json::{Number, Value as Json};
 
-use super::{Action, Scenario, TimedStep};
-use crate::clock::ClockStep;
+use super::Scenario;
+use crate::clock::ClockChange;
 use crate::compact::CollectCompact;
 use crate::membership::Reconfiguration;
 use crate::names::NodeNames;
@@ -11,6 +11,7 @@ use crate::network::faults::MessageFaults;
 use crate::network::hold::Hold;
 use crate::network::partition::{Partition, describe_links};
 use crate::plan::generator::Assignment;
+use crate::plan::step::{Action, Step};
 use crate::time::Time;
 
 /// Renders a scenario file that starts with the command-line `flags`. For example, `--rate 5` is passed as
@@ -18,11 +19,11 @@ use crate::time::Time;
 pub fn render(flags: &[(String, String)], scenario: &Scenario, nodes: &NodeNames) -> String {
     let mut file = flag_lines(flags);
     file += &ending_lines(scenario);
-    if scenario.step_count() > 0 {
+    if !scenario.steps.is_empty() {
         file += &format!("\nsteps = [\n{}]\n", step_lines(scenario, nodes));
     }
-    if !scenario.faults.is_empty() {
-        file += &format!("\nmessages = [\n{}]\n", message_lines(&scenario.faults, nodes));
+    if !scenario.message_faults.is_empty() {
+        file += &format!("\nmessages = [\n{}]\n", message_lines(&scenario.message_faults, nodes));
     }
     file
 }
@@ -57,14 +58,8 @@ fn ending_lines(scenario: &Scenario) -> String {
 /// The items of the list `steps`.
 fn step_lines(scenario: &Scenario, nodes: &NodeNames) -> String {
     let mut lines = String::new();
-    for step in scenario.timeline() {
-        let fields = match &step {
-            TimedStep::Action(step) => action_fields(&step.action, nodes),
-            TimedStep::Clock(step) => clock_fields(step, nodes),
-            TimedStep::Hold(hold) => hold_fields(hold, nodes),
-            TimedStep::Reconfiguration(step) => reconfiguration_fields(step, nodes),
-        };
-        lines += &format!("  {{ at = {}, {fields} }},\n", seconds(step.at()));
+    for Step { at, action } in &scenario.steps {
+        lines += &format!("  {{ at = {}, {} }},\n", seconds(*at), action_fields(action, nodes));
     }
     lines
 }
@@ -85,7 +80,7 @@ fn message_lines(faults: &MessageFaults, nodes: &NodeNames) -> String {
         if let Some(latency) = fault.latency {
             fields += &format!(", latency = {}", latency.as_millis());
         }
-        if let Some(latency) = faults.duplicate_latency(place) {
+        if let Some(latency) = fault.duplicate_latency {
             fields += &format!(", duplicate-latency = {}", latency.as_millis());
         }
         lines += &format!("  {{ {fields} }},\n");
@@ -111,10 +106,13 @@ fn action_fields(action: &Action, nodes: &NodeNames) -> String {
             let names = if is_all { "all".to_owned() } else { names.join(" ") };
             format!("{} = {}", fault.verb.name(), quoted(&names))
         }
+        Action::Clock(change) => clock_fields(change, nodes),
+        Action::Hold(hold) => hold_fields(hold, nodes),
+        Action::Reconfigure(change) => reconfiguration_fields(change, nodes),
     }
 }
 
-fn clock_fields(ClockStep { node, error, .. }: &ClockStep, nodes: &NodeNames) -> String {
+fn clock_fields(ClockChange { node, error }: &ClockChange, nodes: &NodeNames) -> String {
     let fields = format!("clock = {}, offset = {}", quoted(&nodes[*node]), error.offset());
     if error.drift() == 0.0 { fields } else { format!("{fields}, drift = {}", error.drift()) }
 }
@@ -128,14 +126,14 @@ fn hold_fields(hold: &Hold, nodes: &NodeNames) -> String {
     format!("{fields}, until = {}", seconds(hold.until))
 }
 
-fn reconfiguration_fields(step: &Reconfiguration, nodes: &NodeNames) -> String {
-    let members: Vec<&str> = step.members.iter().map(|node| &nodes[*node]).collect();
+fn reconfiguration_fields(change: &Reconfiguration, nodes: &NodeNames) -> String {
+    let members: Vec<&str> = change.members.iter().map(|node| &nodes[*node]).collect();
     let mut fields = format!("reconfigure = {}", quoted(&members.join(" ")));
-    if step.node != 0 {
-        fields += &format!(", node = {}", quoted(&nodes[step.node]));
+    if change.node != 0 {
+        fields += &format!(", node = {}", quoted(&nodes[change.node]));
     }
-    if !step.grace_period.is_zero() {
-        fields += &format!(", grace-period = {}", seconds(Time::ZERO + step.grace_period));
+    if !change.grace_period.is_zero() {
+        fields += &format!(", grace-period = {}", seconds(Time::ZERO + change.grace_period));
     }
     fields
 }
