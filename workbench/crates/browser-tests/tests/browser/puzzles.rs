@@ -215,6 +215,10 @@ async fn released_links_show_the_same_runs(browser: &Browser) -> Result<()> {
         0KLzIm-Gsyy4KfUNRcXoPBZ5fSuMaxaQCXEF182Yrm6DCs7juT_ZJ60Hk7jmnxf4LpFWCtwjrdOvsMxjFYIBQaur\
         bLUkTKQFl1uop6JCt8uC-Ks2Fs9C1_TbwwwPWNXJ_hVz-8n3G_9fU60Hl-it551FBxZYgw9_OnQ039_PvR8-na3-\
         wORCWB3";
+    // The keys of this link's fixed step are in another order than the puzzle's.
+    const REORDERED: &str = "two-majorities/#lab=eJwtjsuOwyAMRf_Fa1I1mXbDr0SoYsCJUImJHKN2VOXfh0dX2EfX5_KBJZCNj8QeGTTlGBUcKBJoPUDPM7wSP2OyHh\
+        TIm4YYDhnsviN5MGoGSh4HlzJJCfw0FK0gub-yT9cGJGxYDrdQM3cwplQI7tX_ASugx8tdgU-gweWaiYGevZ2mslLX\
+        lEdV0ObGxz6PX25O1X3T5aZgZevwsSOH5EFfFWy4_SJXb7e0v5fO5mrtjC7REtbMWNAS3lguhTOe5vwH-RFb6g";
     let (puzzles, page) = (Puzzles::start(&[])?, browser.page(DESK).await?);
     page.open(&puzzles.address_of(REDESIGNED)).await?;
     shows(&page, ".lab-steps", "cut n0 – n2").await?;
@@ -224,8 +228,10 @@ async fn released_links_show_the_same_runs(browser: &Browser) -> Result<()> {
     page.click("#lab-start").await?;
     shows(&page, "#lab-par", "You: 0 steps").await?;
 
-    page.open(&puzzles.address_of(UNCHANGED)).await?;
-    shows(&page, "#reaction", "Solved in 1 step").await?;
+    for link in [UNCHANGED, REORDERED] {
+        page.open(&puzzles.address_of(link)).await?;
+        shows(&page, "#reaction", "Solved in 1 step").await?;
+    }
     page.close().await
 }
 
