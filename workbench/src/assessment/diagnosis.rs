@@ -123,8 +123,8 @@ fn useful_story(run: &FinishedRun) -> Option<String> {
 /// The workload's rows of the summary, for a check that has failed without an explanation.
 fn failed_check(results: &Results) -> String {
     let mut rows = Rows::default();
-    if results.workload.verdict() != Verdict::Valid {
-        for (label, words) in results.workload.rows(&results.stats) {
+    if results.guarantee_verdict() != Verdict::Valid {
+        for (label, words) in results.rows() {
             rows.add(label, words);
         }
     }

@@ -5,7 +5,6 @@
 
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use clap::ValueEnum;
 use common::{Mutex, catch_panic};
@@ -20,8 +19,8 @@ use world::record::serving::{has_judged_probes, without_probes};
 use world::time::Time;
 use world::workload::custom::{PLACEHOLDER, in_words};
 use world::workload::{
-    self as internal, Client, CustomWorkload, FinalOperations, Input, Request, Session,
-    SessionOptions, WorkloadKind, WorkloadOptions, WorkloadResults,
+    self as internal, CheckedWorkload, Client, CustomWorkload, FinalOperations, Input, Request,
+    Session, SessionOptions, WorkloadKind, WorkloadOptions, WorkloadResults,
 };
 
 use super::bodies::variants_of;
@@ -186,8 +185,11 @@ impl internal::Workload for KnownWorkload {
         self.code.as_ref().map_or_else(|| Box::new(StandInSession) as _, |code| (code.session)())
     }
 
-    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
-        Arc::new(Judgement::new(self.name, self.judge(input.history, input.nodes, input.options)))
+    fn check(&self, input: &Input) -> CheckedWorkload {
+        CheckedWorkload::new(Judgement::new(
+            self.name,
+            self.judge(input.history, input.nodes, input.options),
+        ))
     }
 }
 

@@ -113,7 +113,7 @@ impl LabRun {
         window.held = held;
         let (mut verdict, mut why) = (verdict(run), why(run, &explanation));
         // Use the first explanation as the headline, because the checker's headline only counts violations.
-        if run.results.as_ref().is_some_and(|all| all.workload.verdict() == Verdict::Invalid)
+        if run.results.as_ref().is_some_and(|all| all.guarantee_verdict() == Verdict::Invalid)
             && let Some(first) = why.first_mut()
             && let Some(violation) = first.violation.take()
         {

@@ -28,7 +28,7 @@ const MAX_ENTRY_CHARS: usize = 132;
 /// The summary of a run, without the store's path or the verdict.
 pub fn summary(results: &Results, partitions: &[PartitionRecord]) -> String {
     let mut summary = Summary::default();
-    for (label, words) in results.workload.rows(&results.stats) {
+    for (label, words) in results.rows() {
         summary.line(label, words);
     }
     summary.operations(results);
@@ -225,9 +225,9 @@ impl Summary {
             Some(Availability::Total) => "all".to_owned(),
             Some(Availability::Fraction(least)) => format!("a fraction of {least}"),
         };
-        let (ok, operations) = results.ok_and_invoked();
-        let operations = counted(operations - results.stats.unreachable.excused(), "operation");
-        let words = format!("{ok} of {operations} ok, {demanded} required");
+        let operations =
+            counted(results.invoked - results.stats.unreachable.excused(), "operation");
+        let words = format!("{} of {operations} ok, {demanded} required", results.ok);
         self.line("Availability", words);
         let AvailabilityResults { verdict, ok_fraction, demanded } = results.availability;
         if verdict == Verdict::Valid

@@ -42,7 +42,7 @@ pub fn may_explain(delay: Delay, results: &Results) -> bool {
     }
     // The checker lists safety violations first. So if the first finding is about liveness, safety wasn't violated.
     let is_only_slow = matches!(
-        results.workload.findings().first(),
+        results.guarantee_findings().first(),
         Some(
             &Finding::NO_PROGRESS
                 | &Finding::NOT_SERVING
@@ -51,7 +51,7 @@ pub fn may_explain(delay: Delay, results: &Results) -> bool {
                 | &Finding::DOWNTIME
         )
     );
-    let is_wrong = results.workload.verdict() == Verdict::Invalid && !is_only_slow;
+    let is_wrong = results.guarantee_verdict() == Verdict::Invalid && !is_only_slow;
     let is_conclusive = is_wrong && !delay.is_backlog;
     results.verdict == Verdict::Invalid && !is_conclusive
 }
@@ -92,7 +92,7 @@ pub(super) fn by_load(
 
 /// Whether the run is invalid only because of latency targets, and load could explain each miss.
 fn is_barely_too_slow(results: &Results, starved: f64) -> bool {
-    let checks = [results.workload.verdict(), results.stats.verdict, results.availability.verdict];
+    let checks = [results.guarantee_verdict(), results.stats.verdict, results.availability.verdict];
     let mut missed = results.targets.iter().filter(|target| target.verdict() == Verdict::Invalid);
     results.verdict == Verdict::Invalid
         && !checks.contains(&Verdict::Invalid)

@@ -120,7 +120,7 @@ impl FirstViolation {
         let request =
             |(operation, invoked, _): Pair| (info.nodes[operation.node].to_owned(), invoked.time);
         if let Some(mut violation) = explained {
-            if results.workload.findings().first() == Some(&Finding::NO_PROGRESS)
+            if results.guarantee_findings().first() == Some(&Finding::NO_PROGRESS)
                 && let FocusMessages::AskedAt(requests) = &mut violation.focus.messages
             {
                 let is_at_fault =

@@ -157,7 +157,7 @@ fn findings_for_sweep(options: &Options, results: &Results) -> Vec<&'static str>
     let mut findings: Vec<_> = results.findings().into_iter().map(|finding| finding.0).collect();
 
     // A small race doesn't have the challenge's load and faults, so it can't show how often the cluster serves.
-    if results.has_few_operations() || (options.is_small_race() && is_valid) {
+    if results.has_few_operations || (options.is_small_race() && is_valid) {
         findings.retain(|name| *name != Finding::RARELY_SERVED.name());
         findings.push(FEW_OPERATIONS);
     }

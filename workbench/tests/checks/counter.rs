@@ -31,7 +31,7 @@ pub fn final_read(run: &mut Run, node: u64, value: i64) {
 }
 
 fn verdict(run: &Run, workload: WorkloadKind) -> Verdict {
-    run.check(workload).workload.verdict()
+    run.check(workload).guarantee_verdict()
 }
 
 fn workload(results: &Results) -> String {

@@ -71,7 +71,7 @@ fn an_operation_that_was_never_ok_makes_the_run_invalid() {
 
     assert_eq!(results.stats.by_f["read"].verdict(), Verdict::Invalid);
     assert_eq!(results.stats.verdict, Verdict::Invalid);
-    assert_eq!(results.workload.verdict(), Verdict::Unknown);
+    assert_eq!(results.guarantee_verdict(), Verdict::Unknown);
     assert_eq!(results.verdict, Verdict::Invalid);
 }
 

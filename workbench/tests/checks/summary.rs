@@ -82,8 +82,8 @@ fn each_workload_describes_success_or_failure_in_one_line() {
     let lines = |run: &Run, workload: WorkloadKind| {
         let results = run.check(workload);
         let success = results.workload.success(&results.stats);
-        let findings = results.workload.findings().into_iter().map(|finding| finding.0);
-        (success, results.workload.failure(), findings.collect::<Vec<_>>())
+        let findings = results.guarantee_findings().into_iter().map(|finding| finding.0);
+        (success, results.failure(), findings.collect::<Vec<_>>())
     };
     for (run, workload, success) in [
         (examples::valid_echo(), Echo, "All 3 echoes returned what was sent"),

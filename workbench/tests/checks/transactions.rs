@@ -130,7 +130,7 @@ fn valid_results_have_elles_format() {
 #[test]
 fn a_cycle_is_a_box_for_each_transaction_and_an_arrow_for_each_step() {
     let (run, results) = check(TxnRwRegister, json!([[["w", 1, 1]], [["r", 1, null]]]));
-    let explanation = results.workload.explain(&nodes(), &run.history, &mut &b""[..]).unwrap();
+    let explanation = results.explain_guarantees(&nodes(), &run.history, std::io::empty()).unwrap();
     let paragraph = explanation.paragraphs(&[]).next().expect("a reason");
     let boxes = paragraph.boxes.iter().map(|item| {
         format!(
@@ -153,7 +153,7 @@ fn a_cycle_is_a_box_for_each_transaction_and_an_arrow_for_each_step() {
 fn a_cycle_may_lead_through_a_transaction_that_did_nothing() {
     let transactions = json!([[["w", 1, 1]], [], [["r", 1, null]]]);
     let (run, results) = check_under("strong-session-serializable", TxnRwRegister, transactions);
-    let explanation = results.workload.explain(&nodes(), &run.history, &mut &b""[..]).unwrap();
+    let explanation = results.explain_guarantees(&nodes(), &run.history, std::io::empty()).unwrap();
     let told = explanation.in_words(&[]);
     assert!(told.contains("The same client asked for T3 first"), "{told}");
     assert!(told.contains("T3, n0 at 0.010 s: the reply was empty"), "{told}");
@@ -163,10 +163,10 @@ fn a_cycle_may_lead_through_a_transaction_that_did_nothing() {
 #[test]
 fn a_realtime_cycle_is_not_reported_to_satisfy_session_models() {
     let (run, results) = check(TxnRwRegister, json!([[["w", 1, 1]], [["r", 1, null]]]));
-    let rows = results.workload.rows(&results.stats);
+    let rows = results.rows();
     let holding = "at least serializable";
     assert!(rows.iter().any(|(_, words)| words == holding), "{rows:?}");
-    let explanation = results.workload.explain(&nodes(), &run.history, &mut &b""[..]).unwrap();
+    let explanation = results.explain_guarantees(&nodes(), &run.history, std::io::empty()).unwrap();
     let told = explanation.in_words(&[]);
     assert!(told.contains(": strict-serializable forbids this\n"), "{told}");
 }
@@ -195,8 +195,8 @@ fn a_search_for_cycles_that_is_cut_short_leaves_lists_undecided_and_registers_va
             run.ok(0, operation, transaction);
         }
         let results = run.check(workload);
-        assert_eq!(results.workload.verdict(), verdict, "{workload:?}");
-        let rows = results.workload.rows(&results.stats);
+        assert_eq!(results.guarantee_verdict(), verdict, "{workload:?}");
+        let rows = results.rows();
         assert!(rows.iter().any(|(_, words)| words.contains("was cut short")), "{rows:?}");
     }
 }
@@ -209,7 +209,7 @@ fn with_max_staleness_a_read_must_return_its_own_transactions_write() {
         let (mut run, _) = check(TxnRwRegister, transactions);
         options["consistency-models"] = json!(["read-committed"]);
         run.options = serde_json::from_value(options).unwrap();
-        run.check(TxnRwRegister).workload.verdict()
+        run.check(TxnRwRegister).guarantee_verdict()
     };
     let strict = || json!({"max-staleness": 0});
     assert_eq!(verdict(strict(), json!([["w", 1, 3], ["r", 1, 2]])), Invalid);
@@ -241,12 +241,12 @@ fn nodes_that_never_showed_a_write_are_named() {
 #[test]
 fn an_unwritten_list_element_is_invalid_only_with_strict() {
     let (mut run, results) = check(TxnListAppend, json!([[["append", 1, 1]], [["r", 1, [1, 7]]]]));
-    assert_eq!(results.workload.verdict(), Unknown);
+    assert_eq!(results.guarantee_verdict(), Unknown);
     assert_eq!(keys(&results.workload.to_edn()), ":valid? :error");
     run.strict = true;
     let results = run.check(TxnListAppend);
-    assert_eq!(results.workload.verdict(), Invalid);
-    assert_eq!(results.workload.failure().as_deref(), Some("1 unwritten value"));
+    assert_eq!(results.guarantee_verdict(), Invalid);
+    assert_eq!(results.failure().as_deref(), Some("1 unwritten value"));
     assert_eq!(keys(entry(&results.workload.to_edn(), "anomalies")), ":unwritten-value");
 }
 
@@ -257,7 +257,7 @@ fn an_inconclusive_check_does_not_claim_that_the_model_was_violated() {
         (json!(7), "1 unwritten value, and could not check serializable: 1 empty history"),
     ] {
         let (_, results) = check_under("serializable", TxnRwRegister, json!([[["r", 1, read]]]));
-        let failure = results.workload.failure().expect("a failure");
+        let failure = results.failure().expect("a failure");
         assert!(failure.starts_with(expected), "{failure}");
     }
 }
@@ -268,9 +268,10 @@ fn an_append_is_called_lost_only_if_its_list_continues_without_it() {
     let read = |list: &[u64]| json!([["r", 1, list]]);
     let explain = |transactions| {
         let (run, results) = check(TxnListAppend, transactions);
-        assert_eq!(results.workload.verdict(), Invalid);
-        let explanation = results.workload.explain(&nodes(), &run.history, &mut &b""[..]).unwrap();
-        results.workload.failure().unwrap() + &explanation.in_words(&[])
+        assert_eq!(results.guarantee_verdict(), Invalid);
+        let explanation =
+            results.explain_guarantees(&nodes(), &run.history, std::io::empty()).unwrap();
+        results.failure().unwrap() + &explanation.in_words(&[])
     };
     let unread = explain(json!([append(7), append(8), read(&[8])]));
     assert!(unread.contains("1 lost write (G0-realtime)"), "{unread}");
@@ -292,7 +293,7 @@ fn an_append_is_called_lost_only_if_its_list_continues_without_it() {
 fn a_list_that_ends_with_a_duplicate_is_not_explained_as_a_stale_read() {
     let transactions = json!([[["append", 1, 2]], [["append", 1, 1]], [["r", 1, [2, 1, 2]]]]);
     let (run, results) = check(TxnListAppend, transactions);
-    let explanation = results.workload.explain(&nodes(), &run.history, &mut &b""[..]).unwrap();
+    let explanation = results.explain_guarantees(&nodes(), &run.history, std::io::empty()).unwrap();
     let text = explanation.in_words(&[]);
     assert!(text.contains("duplicate-elements") && !text.contains("last element"), "{text}");
 }
@@ -301,7 +302,7 @@ fn a_list_that_ends_with_a_duplicate_is_not_explained_as_a_stale_read() {
 fn the_explanation_of_a_duplicate_names_its_writer() {
     let transactions = json!([[["append", 1, 2]], [["append", 1, 1]], [["r", 1, [2, 1, 2]]]]);
     let (run, results) = check(TxnListAppend, transactions);
-    let explanation = results.workload.explain(&nodes(), &run.history, &mut &b""[..]).unwrap();
+    let explanation = results.explain_guarantees(&nodes(), &run.history, std::io::empty()).unwrap();
     let text = explanation.in_words(&[]);
     assert!(text.contains("appended 2 to key 1") && !text.contains("appended 1"), "{text}");
 }
@@ -319,7 +320,7 @@ fn a_run_uses_the_same_names_as_an_imported_history() {
         ),
     ] {
         let (_, results) = check_under("serializable", TxnListAppend, transactions);
-        let failure = results.workload.failure().unwrap();
+        let failure = results.failure().unwrap();
         assert!(failure.contains(words), "{failure}");
     }
 }

@@ -78,7 +78,7 @@ fn a_small_share_is_enough_but_a_tiny_one_is_not_whatever_the_load() {
         // Only a sweep can tell a tiny share from chance, so the summary of one run doesn't mention it.
         let tiny = stage.simulate::<Server<20>>(&flags, 1);
         assert_eq!(tiny.results.findings(), [Finding::RARELY_SERVED], "{tiny}");
-        assert!(tiny.results.workload.failure().unwrap().contains("n0 answered"), "{tiny}");
+        assert!(tiny.results.failure().unwrap().contains("n0 answered"), "{tiny}");
         assert!(!tiny.printed().contains("Evidence"), "{tiny}");
     }
 }

@@ -101,7 +101,7 @@ fn every_kind_of_operation_must_succeed() {
         assert_eq!(run::<KeysInMemory>(&flags, 1).results.verdict, Verdict::Valid);
         let run = run::<WithoutCas>(&flags, 1);
         let failure = "After the faults, the majority n0 completed no cas within 1 s";
-        assert_eq!(run.results.workload.failure().as_deref(), Some(failure));
+        assert_eq!(run.results.failure().as_deref(), Some(failure));
     }
 }
 

@@ -35,7 +35,7 @@ fn lists<H: Habits>(settings: &str) -> JudgedRun {
 /// The text of a row of the summary.
 #[track_caller]
 fn row(run: &JudgedRun, label: &str) -> String {
-    let mut rows = run.results.workload.rows(&run.results.stats).into_iter();
+    let mut rows = run.results.rows().into_iter();
     rows.find(|(name, _)| *name == label).expect(label).1
 }
 

@@ -410,8 +410,8 @@ fn root() -> PathBuf {
 /// Why a run is invalid: the workload's findings, and the names of other checks that failed.
 pub fn invalid(results: &Results) -> Vec<&'static str> {
     let is_invalid = |verdict| verdict == Verdict::Invalid;
-    let findings = results.workload.findings().into_iter().map(|finding| finding.0);
-    let own = findings.filter(|_| is_invalid(results.workload.verdict()));
+    let findings = results.guarantee_findings().into_iter().map(|finding| finding.0);
+    let own = findings.filter(|_| is_invalid(results.guarantee_verdict()));
     let missed = results.targets.iter().filter(|target| is_invalid(target.verdict()));
     let others =
         [("never-ok", results.stats.verdict), ("availability", results.availability.verdict)];

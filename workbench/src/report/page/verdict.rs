@@ -48,7 +48,7 @@ impl VerdictWords {
 /// One sentence for each problem, starting with the problem that made the run invalid.
 pub(crate) fn points(results: &Results) -> Vec<String> {
     let stats = &results.stats;
-    let mut points: Vec<String> = results.workload.failure().into_iter().collect();
+    let mut points: Vec<String> = results.failure().into_iter().collect();
     let targets =
         |verdict: Verdict| results.targets.iter().filter(move |target| target.verdict() == verdict);
     let (missed, unmeasured) = (targets(Verdict::Invalid), targets(Verdict::Unknown));
@@ -91,7 +91,7 @@ fn failures(results: &Results) -> Option<String> {
     let (operations, failed, excused, judgement) =
         if results.availability.verdict == Verdict::Invalid {
             // The availability check also counts planned client crashes, and operations still open when the run ended.
-            let (ok, invoked) = results.ok_and_invoked();
+            let Results { ok, invoked, .. } = *results;
             (invoked, invoked - ok, stats.unreachable.excused(), ", which is more than allowed")
         } else {
             (

@@ -74,7 +74,7 @@ fn search(faults: [&str; 4], first: u64, count: u64, only: Option<&str>) -> (usi
             // The summary already says everything about a failed final read.
             let is_unread =
                 run.results.workload.values().is_some_and(|values| !values.unread.is_empty());
-            let is_invalid = run.results.workload.verdict() == Verdict::Invalid;
+            let is_invalid = run.results.guarantee_verdict() == Verdict::Invalid;
             assert!(!forwarded.is_empty() || is_unread || !is_invalid, "{flags} --seed {seed}");
             if !wrong.is_empty() {
                 let habits = Behaviour::sample(workload, seed);

@@ -4,7 +4,7 @@
 //! request failed. It also holds it if the liveness check needs [`ServingRecord::requires_successes`].
 
 use std::borrow::Cow;
-use std::io::{self, BufRead, Seek, Take};
+use std::io::{self, BufRead};
 
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
@@ -113,14 +113,14 @@ pub fn without_probes(history: &History) -> Cow<'_, History> {
     first_probe(history).map_or(Cow::Borrowed(history), |first| Cow::Owned(history.before(first)))
 }
 
-/// The part of the journal that goes with [`without_probes`]. A probe's writes would confuse an explanation.
-pub fn journal_before_probes<J: BufRead + Seek>(
+/// How many bytes of the journal go with [`without_probes`]. A probe's writes would confuse an explanation.
+pub fn journal_length_before_probes(
     history: &History,
-    mut journal: J,
-) -> io::Result<Take<J>> {
+    mut journal: impl BufRead,
+) -> io::Result<u64> {
     let probes = ServingRecord::find(history).and_then(|(_, record)| record.probes);
     let Some(first) = probes.and_then(|probes| probes.first_message) else {
-        return Ok(journal.take(u64::MAX));
+        return Ok(u64::MAX);
     };
 
     let is_probe =
@@ -131,6 +131,5 @@ pub fn journal_before_probes<J: BufRead + Seek>(
         length += line.len() as u64;
         line.clear();
     }
-    journal.rewind()?;
-    Ok(journal.take(length))
+    Ok(length)
 }

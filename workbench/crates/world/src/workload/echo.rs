@@ -22,7 +22,6 @@
 
 use std::collections::BTreeSet;
 use std::io::{self, BufRead};
-use std::sync::Arc;
 
 use rand::RngExt;
 use rand::rngs::StdRng;
@@ -45,8 +44,8 @@ use crate::workload::causes::rounding::was_rounded;
 use crate::workload::client::{fields, read};
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::{
-    Client, Exchange, Explanation, Input, MalformedReply, Request, Session, SessionOptions,
-    Workload, WorkloadResults,
+    CheckedWorkload, Client, Exchange, Explanation, Input, MalformedReply, Request, Session,
+    SessionOptions, Workload, WorkloadResults,
 };
 
 /// The `echo` workload.
@@ -69,8 +68,8 @@ impl Workload for Echo {
         Box::new(EchoClient)
     }
 
-    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
-        Arc::new(check(input.history, input.nodes, input.targets.excuse_outages))
+    fn check(&self, input: &Input) -> CheckedWorkload {
+        CheckedWorkload::new(check(input.history, input.nodes, input.targets.excuse_outages))
     }
 }
 

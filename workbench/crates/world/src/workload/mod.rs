@@ -25,7 +25,6 @@ mod unique_ids;
 
 use std::collections::BTreeSet;
 use std::ops::Deref;
-use std::sync::Arc;
 use std::time::Duration;
 
 pub use checks::liveness::has_passed_liveness_check;
@@ -35,7 +34,7 @@ pub use custom::CustomWorkload;
 pub use echo::{EchoError, EchoResults, WrongEcho};
 pub use explanation::{Explanation, Paragraph};
 pub use options::{ModelName, SessionOptions, WorkloadOptions};
-pub use results::{Input, Results, WorkloadResults, check, check_scenario};
+pub use results::{CheckedWorkload, Input, Results, WorkloadResults, check, check_scenario};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 pub use session::{FinalOperations, Request, Session};
@@ -192,10 +191,10 @@ pub trait Workload: Sync {
     fn session(&self, options: &SessionOptions) -> Box<dyn Session>;
 
     /// Checks the history against the workload's guarantees. The checks that all workloads share run separately.
-    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults>;
+    fn check(&self, input: &Input) -> CheckedWorkload;
 
     /// Like `check`, but for a scenario (a scripted run). Having too few operations doesn't make a scenario invalid.
-    fn check_scenario(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+    fn check_scenario(&self, input: &Input) -> CheckedWorkload {
         self.check(input)
     }
 }

@@ -1,26 +1,22 @@
 //! Runs the workload's own check and the shared checks, and collects their results.
 
 use std::any::Any;
+use std::borrow::Cow;
 use std::fmt;
-use std::io::{self, BufRead, Seek};
+use std::io::{self, BufRead, Read, Seek};
+use std::iter;
 use std::ops::Deref;
 use std::sync::Arc;
 
 use super::checks::answers::Answers;
 pub use super::checks::answers::MIN_OPERATIONS;
-use super::checks::disk_overhead::DiskOverhead;
-use super::checks::downtime::Downtime;
 use super::checks::invalid_lines::InvalidLines;
-use super::checks::liveness::Liveness;
 use super::checks::malformed_replies::MalformedReplies;
-use super::checks::overload::Overload;
-use super::checks::reconfiguration::Reconfigurations;
 use super::checks::run_workload::RunWorkload;
 use super::checks::serving::{self, Serving};
 use super::checks::unanswered::FailureReasons;
 use super::checks::untested::Untested;
-use super::checks::write_free_reads::WriteFreeReads;
-use super::checks::{Check, CombinedResults, bytes, costs, excuses};
+use super::checks::{self, Check, Priority, bytes, costs, excuses};
 use super::explanation::clock_notes::mention_clocks;
 use super::explanation::{Reason, one_of_each_first};
 use super::set::{ValueOperation, ValuesResults};
@@ -36,8 +32,9 @@ use crate::record::history::History;
 use crate::record::hottest_key::HottestKey;
 use crate::record::invalid_output::InvalidOutput;
 use crate::record::journal::TrafficByKind;
+use crate::record::liveness::liveness_start;
 use crate::record::outages::outages;
-use crate::record::serving::{has_judged_probes, journal_before_probes, without_probes};
+use crate::record::serving::{has_judged_probes, journal_length_before_probes, without_probes};
 use crate::record::steady_state::Measurement;
 
 /// The record of a run, as input for the checks.
@@ -129,7 +126,7 @@ impl dyn WorkloadResults {
     /// These results as a `T`, if they are of that type.
     pub fn downcast<T: WorkloadResults>(&self) -> Option<&T> {
         let any: &dyn Any = self;
-        any.downcast_ref().or_else(|| any.downcast_ref::<CombinedResults>()?.workload.downcast())
+        any.downcast_ref()
     }
 }
 
@@ -151,6 +148,38 @@ impl PartialEq for SharedResults {
     }
 }
 
+/// What [`Workload::check`](super::Workload::check) found.
+pub struct CheckedWorkload {
+    results: Arc<dyn WorkloadResults>,
+    extra_check: Option<Arc<dyn Check>>,
+}
+
+impl CheckedWorkload {
+    /// The results of a workload that has only one check.
+    pub fn new(results: impl WorkloadResults) -> CheckedWorkload {
+        CheckedWorkload { results: Arc::new(results), extra_check: None }
+    }
+
+    /// Adds a check that only this workload has, and Maelstrom doesn't.
+    pub(super) fn with(self, check: Option<impl Check + 'static>) -> CheckedWorkload {
+        CheckedWorkload { extra_check: checks::shared(check), ..self }
+    }
+
+    fn is_invalid(&self) -> bool {
+        self.results.verdict() == Verdict::Invalid
+            || self.extra_check.as_ref().is_some_and(|check| check.verdict() == Verdict::Invalid)
+    }
+}
+
+/// A problem that one of [`Results::checks`] found.
+struct CheckProblem<'a> {
+    check: &'a dyn Check,
+    finding: Finding,
+    description: String,
+    /// Whether it is reported before the problems of the workload and of the earlier checks.
+    goes_first: bool,
+}
+
 /// What all checks found.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Results {
@@ -164,6 +193,15 @@ pub struct Results {
     pub exceptions: Vec<Exception>,
     /// What the workload's own check found.
     pub workload: SharedResults,
+    /// The further checks of guarantees, in the order in which they ran. Their [`Priority`] decides the order in which
+    /// they are reported.
+    checks: Vec<Arc<dyn Check>>,
+    /// How many operations succeeded, without the probes.
+    pub ok: usize,
+    /// How many operations were invoked, without the probes.
+    pub invoked: usize,
+    /// Whether the run had to serve clients, but planned too few operations to show how often it does.
+    pub has_few_operations: bool,
     /// The targets that were set, and what was measured.
     pub targets: Vec<Target>,
     /// Lines of the nodes' stdout that are not valid messages.
@@ -215,7 +253,7 @@ pub fn check_scenario(input: &Input) -> Results {
 fn excuse_failures(results: &mut Results, input: &Input) {
     let unexcused = excuses::unexcused(input);
 
-    if results.workload.verdict() == Verdict::Invalid {
+    if results.guarantee_verdict() == Verdict::Invalid {
         // `never_ok` would only distract from the violation.
         results.stats.never_ok.clear();
     } else {
@@ -232,39 +270,31 @@ fn excuse_failures(results: &mut Results, input: &Input) {
 
 /// Runs the workload's own `check`, then the shared checks. For a custom workload, the history already holds the
 /// workload's result, so `check` isn't called.
-fn check_with(
-    check: impl Fn(WorkloadKind, &Input) -> Arc<dyn WorkloadResults>,
-    input: &Input,
-) -> Results {
+fn check_with(check: impl Fn(WorkloadKind, &Input) -> CheckedWorkload, input: &Input) -> Results {
     let Input { history, nodes, .. } = *input;
-    let workload = match input.workload() {
+    let CheckedWorkload { results: workload, extra_check } = match input.workload() {
         RunWorkload::BuiltIn(kind) => check_built_in(|judged| check(kind, judged), input),
-        RunWorkload::Custom(judgement) => Arc::new(judgement.clone()),
+        RunWorkload::Custom(judgement) => CheckedWorkload::new(judgement.clone()),
     };
 
     let unreachable = Unreachable::find(history, nodes, input.targets.excuse_outages);
     let availability = availability::check(history, input.availability, unreachable.excused());
-    let liveness = Liveness::check(history);
-    let stats = check_stats(input, unreachable, liveness.is_some());
-
-    let workload = CombinedResults::add(workload, Reconfigurations::check(history));
-    let workload = CombinedResults::add(workload, liveness);
-    let workload = CombinedResults::add(workload, DiskOverhead::check(history, nodes));
-    let workload = CombinedResults::add(workload, WriteFreeReads::check(history, nodes));
-    let workload = CombinedResults::add(workload, Downtime::check(history));
-    let workload = CombinedResults::add(workload, Overload::check(history, nodes));
-    let workload = CombinedResults::add(workload, history.conflict().cloned());
+    let stats = check_stats(input, unreachable, liveness_start(history).is_some());
 
     let net = net::check(history, input.traffic);
     let latencies = workload.values().and_then(|values| values.set_full.stable_latencies);
     let targets = targets::check(&input.targets, history, &stats, &net, latencies);
 
     let mut results = Results {
+        ok: stats.total.ok,
+        invoked: net.operations,
+        has_few_operations: false,
         stats,
         availability,
         net,
         exceptions: exceptions::check(history, nodes),
         workload: SharedResults(workload),
+        checks: extra_check.into_iter().chain(checks::of_measurements(history, nodes)).collect(),
         targets,
         invalid_output: input.invalid_output.clone(),
         unexpected_replies: input.unexpected_replies.clone(),
@@ -276,17 +306,14 @@ fn check_with(
 
 /// Runs a built-in workload's `check`. The probes of other checks can reveal a violation, but can't make up for
 /// anything. So the results with the probes count only if they turn the verdict to invalid.
-fn check_built_in(
-    check: impl Fn(&Input) -> Arc<dyn WorkloadResults>,
-    input: &Input,
-) -> Arc<dyn WorkloadResults> {
+fn check_built_in(check: impl Fn(&Input) -> CheckedWorkload, input: &Input) -> CheckedWorkload {
     let results = check(&Input { history: &without_probes(input.history), ..*input });
-    if results.verdict() == Verdict::Invalid || !has_judged_probes(input.history) {
+    if results.is_invalid() || !has_judged_probes(input.history) {
         return results;
     }
 
     let with_probes = check(&Input { history: &input.history.without_final_phase(), ..*input });
-    if with_probes.verdict() == Verdict::Invalid { with_probes } else { results }
+    if with_probes.is_invalid() { with_probes } else { results }
 }
 
 /// Counts the operations by outcome, and checks that each kind of operation has succeeded at least once. In a run with
@@ -338,7 +365,13 @@ impl Results {
         if self.verdict == Verdict::Valid {
             self.add(Untested::check(input));
         }
-        self.add(Answers::check(input, self.verdict, kind == RunKind::LivenessWithoutChurn));
+        let answers = Answers::check(input, self.verdict, kind == RunKind::LivenessWithoutChurn);
+        if let Some(answers) = &answers {
+            self.ok = answers.counts.ok;
+            self.invoked = answers.counts.invoked;
+            self.has_few_operations = answers.has_few_operations;
+        }
+        self.add(answers);
         if self.verdict == Verdict::Valid {
             self.add(Untested::vacuous(
                 input.history,
@@ -348,37 +381,132 @@ impl Results {
         self
     }
 
-    /// How many operations succeeded, and how many were invoked, without the probes.
-    #[doc(hidden)]
-    pub fn ok_and_invoked(&self) -> (usize, usize) {
-        match CombinedResults::find::<Answers>(&*self.workload) {
-            Some(Answers { counts, .. }) => (counts.ok, counts.invoked),
-            None => (self.stats.total.ok, self.net.operations),
-        }
-    }
-
-    /// Whether the run had to serve clients, but planned too few operations to show how often it does.
-    #[doc(hidden)]
-    pub fn has_few_operations(&self) -> bool {
-        CombinedResults::find(&*self.workload)
-            .is_some_and(|answers: &Answers| answers.has_few_operations)
-    }
-
     /// Whether the verdict is unknown because the run's faults or requests happened to leave nothing to judge.
     #[doc(hidden)]
     pub fn had_nothing_to_judge(&self) -> bool {
-        let is_vacuous = self.workload.findings().contains(&Finding::VACUOUS);
+        let is_vacuous = self.guarantee_findings().contains(&Finding::VACUOUS);
         self.verdict == Verdict::Unknown && (self.stats.verdict == Verdict::Unknown || is_vacuous)
     }
 
-    fn add(&mut self, check: Option<impl Check>) {
-        self.workload = SharedResults(CombinedResults::add(self.workload.0.clone(), check));
+    fn add(&mut self, check: Option<impl Check + 'static>) {
+        self.checks.extend(checks::shared(check));
         self.verdict = self.worst_verdict();
     }
 
     fn worst_verdict(&self) -> Verdict {
-        let checks = [self.stats.verdict, self.availability.verdict, self.workload.verdict()];
+        let checks = [self.stats.verdict, self.availability.verdict, self.guarantee_verdict()];
         Verdict::merge(checks.into_iter().chain(self.targets.iter().map(Target::verdict)))
+    }
+
+    /// The worst verdict of the workload's check and the further checks. It ignores the numbers of failed operations
+    /// and the targets.
+    pub fn guarantee_verdict(&self) -> Verdict {
+        Verdict::merge(self.guarantee_verdicts())
+    }
+
+    fn guarantee_verdicts(&self) -> impl Iterator<Item = Verdict> {
+        iter::once(self.workload.verdict()).chain(self.checks.iter().map(|check| check.verdict()))
+    }
+
+    fn problems(&self) -> Vec<CheckProblem<'_>> {
+        let mut problems = vec![];
+        let mut has_violation = self.workload.verdict() == Verdict::Invalid;
+        for check in &self.checks {
+            let Some((finding, description)) = check.problem() else { continue };
+            let goes_first = match check.priority() {
+                Priority::RootCause => true,
+                Priority::AfterSafety => !has_violation,
+                Priority::Undecided | Priority::Warning => false,
+            };
+            has_violation |= check.verdict() == Verdict::Invalid;
+            problems.push(CheckProblem { check: &**check, finding, description, goes_first });
+        }
+        problems
+    }
+
+    /// The findings of the workload's check and the further checks, the most important first.
+    pub fn guarantee_findings(&self) -> Vec<Finding> {
+        let mut findings = self.workload.findings();
+        for problem in self.problems() {
+            findings.insert(if problem.goes_first { 0 } else { findings.len() }, problem.finding);
+        }
+        findings
+    }
+
+    /// A one-line description of the most important problem with a guarantee, if there was one.
+    pub fn failure(&self) -> Option<String> {
+        let mut failure = self.workload.failure();
+        for problem in self.problems() {
+            if problem.goes_first || failure.is_none() {
+                failure = Some(problem.description);
+            }
+        }
+        failure
+    }
+
+    /// The summary's rows for the workload and the further checks, as label and text.
+    pub fn rows(&self) -> Vec<(&'static str, String)> {
+        let rows = self.workload.rows(&self.stats);
+        self.with_entries_of_checks(rows, |check| check.has_row().then(|| check.row()))
+    }
+
+    /// The entries of the workload and the further checks in `results.edn` that Maelstrom doesn't have.
+    pub(super) fn more_edn(&self) -> Vec<(&'static str, Edn)> {
+        self.with_entries_of_checks(self.workload.more_edn(), |check| check.edn_entry())
+    }
+
+    /// Adds each check's entry to the workload's `entries`. The checks for root causes come first, even if they passed.
+    fn with_entries_of_checks<T>(
+        &self,
+        mut entries: Vec<T>,
+        entry_of: impl Fn(&dyn Check) -> Option<T>,
+    ) -> Vec<T> {
+        for check in &self.checks {
+            let Some(entry) = entry_of(&**check) else { continue };
+            let is_root_cause = check.priority() == Priority::RootCause;
+            entries.insert(if is_root_cause { 0 } else { entries.len() }, entry);
+        }
+        entries
+    }
+
+    /// The part of [`Results::explain`] that comes from the workload and the further checks. It starts with one reason
+    /// for each check that failed.
+    pub fn explain_guarantees(
+        &self,
+        nodes: &NodeNames,
+        history: &History,
+        mut journal: impl BufRead + Seek,
+    ) -> io::Result<Explanation> {
+        let (history, length) = if has_judged_probes(history) {
+            (Cow::Borrowed(history), u64::MAX)
+        } else {
+            (without_probes(history), journal_length_before_probes(history, &mut journal)?)
+        };
+
+        journal.rewind()?;
+        let mut explanation =
+            self.workload.explain(nodes, &history, &mut journal.by_ref().take(length))?;
+        let mut failed_checks = usize::from(self.workload.verdict() != Verdict::Valid);
+        for CheckProblem { check, goes_first, .. } in self.problems() {
+            journal.rewind()?;
+            let own = check.explain(nodes, &history, &mut journal.by_ref().take(length))?;
+            if check.priority() == Priority::Warning {
+                if explanation.is_empty() {
+                    explanation = own;
+                }
+                continue;
+            }
+
+            let reasons = &mut explanation.reasons;
+            let mut own_reasons = own.reasons.into_iter();
+            if let Some(first) = own_reasons.next() {
+                let index = if goes_first { 0 } else { failed_checks.min(reasons.len()) };
+                reasons.insert(index, first);
+            }
+            reasons.extend(own_reasons);
+            failed_checks += 1;
+        }
+        Ok(explanation)
     }
 
     /// Explains the violations in a run, using its history and its journal (the record of every message).
@@ -390,17 +518,13 @@ impl Results {
         history: &History,
         mut journal: impl BufRead + Seek,
     ) -> io::Result<Explanation> {
-        let mut explanation = if has_judged_probes(history) {
-            self.workload.explain(nodes, history, &mut journal)?
-        } else {
-            let mut before = journal_before_probes(history, &mut journal)?;
-            self.workload.explain(nodes, &without_probes(history), &mut before)?
-        };
+        let mut explanation = self.explain_guarantees(nodes, history, &mut journal)?;
         explanation.outages = outages(history);
         mention_clocks(&mut explanation, history);
 
         // Each failed check is explained once before any is explained twice.
-        let checks = CombinedResults::failed_checks(&*self.workload);
+        let verdicts = self.guarantee_verdicts();
+        let checks = verdicts.filter(|verdict| *verdict != Verdict::Valid).count();
         let further = explanation.reasons.split_off(checks.min(explanation.reasons.len()));
         let FailureReasons { root, others } =
             FailureReasons::find(self, nodes, history, &mut journal)?;
@@ -453,8 +577,8 @@ impl Results {
                 self.targets.iter().filter(|target| target.verdict() == Verdict::Invalid);
             missed.any(|target| (target.name == targets::FAILURES) == is_about_failures)
         };
-        if self.workload.verdict() == Verdict::Invalid {
-            self.workload.findings().first().copied()
+        if self.guarantee_verdict() == Verdict::Invalid {
+            self.guarantee_findings().first().copied()
         } else if is_missed(false) {
             Some(Finding::MISSED_TARGETS)
         } else if self.stats.verdict == Verdict::Invalid {
@@ -483,7 +607,7 @@ impl Results {
             (Finding::INVALID_OUTPUT, !self.invalid_output.is_empty()),
             (Finding::UNEXPECTED_REPLIES, !self.unexpected_replies.is_empty()),
         ];
-        let mut findings = self.workload.findings();
+        let mut findings = self.guarantee_findings();
         for (finding, is_found) in others {
             if is_found && !findings.contains(&finding) {
                 findings.push(finding);

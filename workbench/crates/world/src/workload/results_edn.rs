@@ -29,7 +29,7 @@ impl Results {
         .filter(|(_, of_nodes)| !of_nodes.is_empty())
         .map(|(key, of_nodes)| (key, invalid_output(of_nodes)));
         let targets = (!self.targets.is_empty()).then(|| ("targets", targets(&self.targets)));
-        let ours = self.workload.more_edn().into_iter().chain(targets).chain(invalid_output);
+        let ours = self.more_edn().into_iter().chain(targets).chain(invalid_output);
         Edn::map(checks).with(ours).with([("valid?", Edn::from(self.verdict))])
     }
 }

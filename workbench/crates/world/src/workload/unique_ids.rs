@@ -24,7 +24,6 @@
 
 use std::cmp::Reverse;
 use std::io::{self, BufRead};
-use std::sync::Arc;
 
 use rand::rngs::StdRng;
 use serde::{Deserialize, Serialize};
@@ -47,8 +46,8 @@ use crate::workload::explanation::{
 };
 use crate::workload::session::without_value;
 use crate::workload::{
-    Client, Exchange, Explanation, Input, MalformedReply, Request, Session, SessionOptions, Tile,
-    Workload, WorkloadResults,
+    CheckedWorkload, Client, Exchange, Explanation, Input, MalformedReply, Request, Session,
+    SessionOptions, Tile, Workload, WorkloadResults,
 };
 
 /// The `unique-ids` workload.
@@ -75,8 +74,8 @@ impl Workload for UniqueIds {
         Box::new(IdClient)
     }
 
-    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
-        Arc::new(check(input.history))
+    fn check(&self, input: &Input) -> CheckedWorkload {
+        CheckedWorkload::new(check(input.history))
     }
 }
 

@@ -111,10 +111,6 @@ impl Check for Downtime {
         Some(("downtime", super::limit_edn(self.window.max_millis, self.millis())))
     }
 
-    fn reads_journal(&self) -> bool {
-        true
-    }
-
     fn explain(
         &self,
         nodes: &NodeNames,

@@ -126,10 +126,6 @@ impl Check for Liveness {
         Some(("liveness", liveness))
     }
 
-    fn reads_journal(&self) -> bool {
-        true
-    }
-
     fn explain(
         &self,
         nodes: &NodeNames,

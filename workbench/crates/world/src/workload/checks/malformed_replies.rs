@@ -37,10 +37,6 @@ impl Check for MalformedReplies {
         ("Strict", "a malformed reply makes the run invalid (--strict)".to_owned())
     }
 
-    fn reads_journal(&self) -> bool {
-        true
-    }
-
     fn explain(
         &self,
         nodes: &NodeNames,

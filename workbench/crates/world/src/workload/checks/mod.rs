@@ -1,7 +1,7 @@
-//! Our own checks that apply to several workloads, and the wrapper that adds them to a workload's results.
+//! Our own checks that apply to several workloads.
 //!
-//! Adding a field to the public struct `Results` would be a breaking change. So a new check implements [`Check`]
-//! instead, and [`CombinedResults`] merges it into the verdict, the summary and the explanation.
+//! Each implements [`Check`]. `Results` lists the checks of a run, and merges them into the verdict, the summary and
+//! the explanation.
 
 pub mod answers;
 pub mod bytes;
@@ -31,14 +31,12 @@ pub mod unanswered;
 pub mod untested;
 pub mod write_free_reads;
 
-use std::any::Any;
 use std::fmt;
 use std::io::{self, BufRead};
 use std::sync::Arc;
 
-use super::set::{ValueOperation, ValuesResults};
-use super::{Explanation, Tile, WorkloadResults};
-use crate::checker::{Finding, StatsResults, Verdict};
+use super::Explanation;
+use crate::checker::{Finding, Verdict};
 use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::History;
@@ -56,8 +54,18 @@ fn limit_edn(limit: u64, measured: u64) -> Edn {
 }
 
 /// The results of a check that runs in addition to the workload's checker.
-pub trait Check: Any + fmt::Debug + Send + Sync {
+pub trait Check: fmt::Debug + Send + Sync {
+    /// What a problem does to the verdict, and where it is reported.
     fn priority(&self) -> Priority;
+
+    /// The check's own verdict.
+    fn verdict(&self) -> Verdict {
+        match self.problem().map(|_| self.priority()) {
+            Some(Priority::RootCause | Priority::AfterSafety) => Verdict::Invalid,
+            Some(Priority::Undecided) => Verdict::Unknown,
+            Some(Priority::Warning) | None => Verdict::Valid,
+        }
+    }
 
     /// The finding and its one-line description, or `None` if the check passed.
     fn problem(&self) -> Option<(Finding, String)>;
@@ -75,13 +83,7 @@ pub trait Check: Any + fmt::Debug + Send + Sync {
         None
     }
 
-    /// Whether [`Check::explain`] needs the journal (the record of the run's messages). If so, the journal is copied
-    /// into memory, so that both the workload and the check can read it.
-    fn reads_journal(&self) -> bool {
-        false
-    }
-
-    /// Explains the problem. Called only if the check found one.
+    /// Explains the problem. Called only if the check found one. `journal` is the record of the run's messages.
     fn explain(
         &self,
         _nodes: &NodeNames,
@@ -89,6 +91,12 @@ pub trait Check: Any + fmt::Debug + Send + Sync {
         _journal: &mut dyn BufRead,
     ) -> io::Result<Explanation> {
         Ok(Explanation::default())
+    }
+}
+
+impl PartialEq for dyn Check {
+    fn eq(&self, other: &dyn Check) -> bool {
+        self.problem() == other.problem() && self.edn_entry() == other.edn_entry()
     }
 }
 
@@ -105,145 +113,20 @@ pub enum Priority {
     Warning,
 }
 
-/// A workload's results plus one check. To add more checks, nest this wrapper.
-#[derive(Debug)]
-pub struct CombinedResults {
-    pub workload: Arc<dyn WorkloadResults>,
-    check: Box<dyn Check>,
+/// The checks that judge what the run measured. Each is absent if the run didn't enable it.
+pub(super) fn of_measurements(history: &History, nodes: &NodeNames) -> Vec<Arc<dyn Check>> {
+    let checks = [
+        shared(reconfiguration::Reconfigurations::check(history)),
+        shared(liveness::Liveness::check(history)),
+        shared(disk_overhead::DiskOverhead::check(history, nodes)),
+        shared(write_free_reads::WriteFreeReads::check(history, nodes)),
+        shared(downtime::Downtime::check(history)),
+        shared(overload::Overload::check(history, nodes)),
+        shared(history.conflict().cloned()),
+    ];
+    checks.into_iter().flatten().collect()
 }
 
-impl CombinedResults {
-    /// Adds `check`, if there is one, to the `workload`'s results.
-    pub fn add(
-        workload: Arc<dyn WorkloadResults>,
-        check: Option<impl Check>,
-    ) -> Arc<dyn WorkloadResults> {
-        let Some(check) = check else { return workload };
-        Arc::new(CombinedResults { workload, check: Box::new(check) })
-    }
-
-    /// The check of type `C` among those that were added to `results`.
-    pub fn find<C: Check>(results: &dyn WorkloadResults) -> Option<&C> {
-        let combined: &CombinedResults = results.downcast()?;
-        let check: &dyn Any = &*combined.check;
-        check.downcast_ref().or_else(|| CombinedResults::find(&*combined.workload))
-    }
-
-    /// How many checks have failed, including the workload's own. An explanation starts with one reason for each.
-    pub fn failed_checks(results: &dyn WorkloadResults) -> usize {
-        let Some(CombinedResults { workload, check }) = results.downcast() else {
-            return usize::from(results.verdict() != Verdict::Valid);
-        };
-        let has_failed = check.problem().is_some() && check.priority() != Priority::Warning;
-        CombinedResults::failed_checks(&**workload) + usize::from(has_failed)
-    }
-
-    fn is_root_cause(&self) -> bool {
-        self.check.priority() == Priority::RootCause
-    }
-
-    fn is_problem_first(&self) -> bool {
-        match self.check.priority() {
-            Priority::RootCause => true,
-            Priority::AfterSafety => self.workload.verdict() != Verdict::Invalid,
-            Priority::Undecided | Priority::Warning => false,
-        }
-    }
-}
-
-fn merged<T>(mut list: Vec<T>, items: impl IntoIterator<Item = T>, at_front: bool) -> Vec<T> {
-    let index = if at_front { 0 } else { list.len() };
-    list.splice(index..index, items);
-    list
-}
-
-impl WorkloadResults for CombinedResults {
-    fn verdict(&self) -> Verdict {
-        let own = match self.check.problem().map(|_| self.check.priority()) {
-            Some(Priority::RootCause | Priority::AfterSafety) => Verdict::Invalid,
-            Some(Priority::Undecided) => Verdict::Unknown,
-            Some(Priority::Warning) | None => Verdict::Valid,
-        };
-        Verdict::merge([self.workload.verdict(), own])
-    }
-
-    fn findings(&self) -> Vec<Finding> {
-        let finding = self.check.problem().map(|(finding, _)| finding);
-        merged(self.workload.findings(), finding, self.is_problem_first())
-    }
-
-    fn values(&self) -> Option<&ValuesResults> {
-        self.workload.values()
-    }
-
-    fn operation(&self) -> Option<ValueOperation> {
-        self.workload.operation()
-    }
-
-    fn logs(&self) -> usize {
-        self.workload.logs()
-    }
-
-    fn to_edn(&self) -> Edn {
-        self.workload.to_edn()
-    }
-
-    fn more_edn(&self) -> Vec<(&'static str, Edn)> {
-        merged(self.workload.more_edn(), self.check.edn_entry(), self.is_root_cause())
-    }
-
-    fn success(&self, stats: &StatsResults) -> String {
-        self.workload.success(stats)
-    }
-
-    fn failure(&self) -> Option<String> {
-        let check = self.check.problem().map(|(_, line)| line);
-        let workload = self.workload.failure();
-        if self.is_problem_first() { check.or(workload) } else { workload.or(check) }
-    }
-
-    fn tiles(&self) -> Vec<Tile> {
-        self.workload.tiles()
-    }
-
-    fn rows(&self, stats: &StatsResults) -> Vec<(&'static str, String)> {
-        merged(
-            self.workload.rows(stats),
-            self.check.has_row().then(|| self.check.row()),
-            self.is_root_cause(),
-        )
-    }
-
-    fn explain(
-        &self,
-        nodes: &NodeNames,
-        history: &History,
-        journal: &mut dyn BufRead,
-    ) -> io::Result<Explanation> {
-        if self.check.problem().is_none() {
-            return self.workload.explain(nodes, history, journal);
-        }
-
-        let mut copy = vec![];
-        let workload = if self.check.reads_journal() {
-            journal.read_to_end(&mut copy)?;
-            self.workload.explain(nodes, history, &mut copy.as_slice())?
-        } else {
-            self.workload.explain(nodes, history, journal)?
-        };
-        let check = self.check.explain(nodes, history, &mut copy.as_slice())?;
-        if self.check.priority() == Priority::Warning {
-            return Ok(if workload.is_empty() { check } else { workload });
-        }
-
-        // The check's first reason joins the first reasons of the other failed checks. Its further reasons come last.
-        let mut reasons = workload.reasons;
-        let mut own_reasons = check.reasons.into_iter();
-        if let Some(first) = own_reasons.next() {
-            let earlier = CombinedResults::failed_checks(&*self.workload).min(reasons.len());
-            reasons.insert(if self.is_problem_first() { 0 } else { earlier }, first);
-        }
-        reasons.extend(own_reasons);
-        Ok(Explanation { reasons, ..workload })
-    }
+pub(super) fn shared(check: Option<impl Check + 'static>) -> Option<Arc<dyn Check>> {
+    Some(Arc::new(check?))
 }

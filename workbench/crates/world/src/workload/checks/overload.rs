@@ -78,10 +78,6 @@ impl Check for Overload {
         Some(("queues", Edn::map([("valid?", Edn::Bool(self.failure.is_none()))])))
     }
 
-    fn reads_journal(&self) -> bool {
-        true
-    }
-
     fn explain(
         &self,
         nodes: &NodeNames,

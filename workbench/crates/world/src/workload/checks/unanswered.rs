@@ -105,12 +105,12 @@ impl<'a> Ending<'a> {
         history: &History,
         failed: &'a [FailedOperation<'a>],
     ) -> Ending<'a> {
-        let findings = results.workload.findings();
+        let findings = results.guarantee_findings();
         if findings.contains(&Finding::OVERLOADED) || findings.contains(&Finding::NOT_SERVING) {
             return Ending::AlreadyExplained;
         }
 
-        let has_violation = results.workload.verdict() == Verdict::Invalid;
+        let has_violation = results.guarantee_verdict() == Verdict::Invalid;
         let is_never_returned =
             findings.first().is_some_and(|first| NEVER_RETURNED.contains(first));
         if let Some(silence) = Silence::find(history, nodes, last_phases(history, has_violation)) {

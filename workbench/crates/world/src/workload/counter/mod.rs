@@ -6,12 +6,12 @@ mod explain;
 mod results;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 pub use self::check::{CounterResults, Range, WrongSum};
 pub use self::client::Counter;
 pub use self::explain::WrongRead;
-use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
+use super::CheckedWorkload;
+use super::{Input, Session, SessionOptions, Workload};
 use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
 use crate::record::history::{Event, History};
@@ -53,7 +53,7 @@ impl Workload for Counter {
         Box::new(self.clone())
     }
 
-    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
-        Arc::new(check::check(input.history, input.nodes))
+    fn check(&self, input: &Input) -> CheckedWorkload {
+        CheckedWorkload::new(check::check(input.history, input.nodes))
     }
 }

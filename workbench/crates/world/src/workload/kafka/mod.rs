@@ -9,7 +9,6 @@ mod message;
 mod results;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 pub use self::check::lag::PollLag;
 pub use self::check::{KafkaResults, check};
@@ -21,7 +20,7 @@ pub use self::explain::overwrite::Overwrite;
 pub use self::explain::{Answered, BrokenLog, LogAnswer};
 use self::log_history::{LogAction, LogHistory};
 pub use self::message::LogMessage;
-use super::checks::CombinedResults;
+use super::CheckedWorkload;
 use super::{Input, ReadOffsets, Session, SessionOptions, Workload, WorkloadResults};
 use crate::checker::Verdict;
 use crate::edn::Edn;
@@ -99,13 +98,11 @@ impl Workload for Kafka {
         Box::new(client::LogSession::new(options))
     }
 
-    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
-        let results = Arc::new(check(input.history, input.nodes, input.strict));
+    fn check(&self, input: &Input) -> CheckedWorkload {
+        let results = check(input.history, input.nodes, input.strict);
         // A lost message also keeps consumers from reaching the end, and is the better explanation.
         let is_intact = results.verdict() == Verdict::Valid;
-        CombinedResults::add(
-            results,
-            StuckConsumer::check(input.history, input.nodes).filter(|_| is_intact),
-        )
+        let stuck = StuckConsumer::check(input.history, input.nodes).filter(|_| is_intact);
+        CheckedWorkload::new(results).with(stuck)
     }
 }

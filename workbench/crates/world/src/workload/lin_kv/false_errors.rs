@@ -2,7 +2,6 @@
 //! had already been written. As in Maelstrom, such errors don't affect the verdict, unless `--strict` is on.
 
 use std::io::{self, BufRead};
-use std::sync::Arc;
 
 use serde::Serialize;
 
@@ -16,16 +15,12 @@ use crate::names::NodeNames;
 use crate::record::history::History;
 use crate::record::partitions::PartitionRecord;
 use crate::text::counted;
-use crate::workload::checks::{Check, CombinedResults, Priority};
+use crate::workload::checks::{Check, Priority};
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::imported::Notation;
-use crate::workload::{Explanation, Input, WorkloadResults};
+use crate::workload::{CheckedWorkload, Explanation, Input, WorkloadResults};
 
-pub(super) fn add(
-    results: LinKvResults,
-    keys: &KeyHistories,
-    input: &Input,
-) -> Arc<dyn WorkloadResults> {
+pub(super) fn add(results: LinKvResults, keys: &KeyHistories, input: &Input) -> CheckedWorkload {
     // Skip keys that aren't linearizable. A false error on such a key is only a symptom of that violation.
     let keys = keys.iter().filter(|(key, _)| results.keys[*key].verdict != Verdict::Invalid);
     let mut errors = vec![];
@@ -39,7 +34,7 @@ pub(super) fn add(
         }));
     }
     let check = (!errors.is_empty()).then_some(FalseErrors { errors, is_strict: input.strict });
-    CombinedResults::add(Arc::new(results), check)
+    CheckedWorkload::new(results).with(check)
 }
 
 #[derive(Debug)]

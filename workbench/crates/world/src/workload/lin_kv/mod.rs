@@ -8,7 +8,6 @@ mod imported;
 mod results;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
 use self::check::key_history::by_key;
@@ -17,6 +16,7 @@ pub use self::check::{KeyResults, LinKvResults, check};
 use self::check::{check_keys, errors};
 use self::client::KeySession;
 pub use self::imported::check_imported;
+use super::CheckedWorkload;
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
 use crate::checker::linearizability::default_step_limit;
 use crate::compact::CollectCompact;
@@ -108,7 +108,7 @@ impl Workload for LinKvWorkload {
         Box::new(key_session(options))
     }
 
-    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+    fn check(&self, input: &Input) -> CheckedWorkload {
         let keys = by_key(input.history);
         let longest = keys.values().map(Vec::len).max().unwrap_or(0);
         let max_steps = input.options.max_search_steps.unwrap_or(default_step_limit(longest));

@@ -6,7 +6,6 @@ mod explain;
 mod results;
 
 use std::rc::Rc;
-use std::sync::Arc;
 
 use serde_json::value::RawValue;
 
@@ -17,6 +16,7 @@ use self::client::ValueSession;
 pub use self::client::{ValueOperation, ValuesWorkload};
 pub use self::explain::copies::SentCopy;
 pub use self::explain::{MissingOn, MissingValue, NodeAt, Proof};
+use super::CheckedWorkload;
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
 use crate::checker::Verdict;
 use crate::json::value::JsonValue;
@@ -64,15 +64,15 @@ impl Workload for ValuesWorkload {
         Box::new(ValueSession { workload: *self, adds: Rc::default() })
     }
 
-    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+    fn check(&self, input: &Input) -> CheckedWorkload {
         let values = check::check(input.history, input.nodes, self.values.f, input.strict);
-        Arc::new(results::CheckedValues { operation: self.values, values })
+        CheckedWorkload::new(results::CheckedValues { operation: self.values, values })
     }
 
-    fn check_scenario(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+    fn check_scenario(&self, input: &Input) -> CheckedWorkload {
         let mut values = check::check(input.history, input.nodes, self.values.f, input.strict);
         values.set_full.verdict = Verdict::from_bool(values.set_full.verdict != Verdict::Invalid);
-        Arc::new(results::CheckedValues { operation: self.values, values })
+        CheckedWorkload::new(results::CheckedValues { operation: self.values, values })
     }
 }
 

@@ -11,13 +11,12 @@ mod results;
 #[cfg(test)]
 mod tests;
 
-use std::sync::Arc;
-
 use self::check::transaction::Transactions;
 use self::client::TransactionSession;
 pub use self::imported::check_imported;
 pub use self::model::Model;
 use self::objects::Objects;
+use super::CheckedWorkload;
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
 use crate::edn::Edn;
 use crate::json::fields::Fields;
@@ -88,11 +87,11 @@ impl Workload for Transactional {
         Box::new(TransactionSession::new(self.objects, options))
     }
 
-    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+    fn check(&self, input: &Input) -> CheckedWorkload {
         proof::add(check::check(self.objects, input, false), input)
     }
 
-    fn check_scenario(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+    fn check_scenario(&self, input: &Input) -> CheckedWorkload {
         proof::add(check::check(self.objects, input, true), input)
     }
 }

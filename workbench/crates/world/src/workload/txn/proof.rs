@@ -9,7 +9,6 @@
 
 use std::collections::BTreeSet;
 use std::io::{self, BufRead};
-use std::sync::Arc;
 
 use super::check::TransactionResults;
 use super::check::strict::{OrderDecision, StrictAnalysis, Violations};
@@ -20,19 +19,19 @@ use crate::checker::linearizability::default_step_limit;
 use crate::checker::{Finding, Verdict};
 use crate::names::NodeNames;
 use crate::record::history::History;
-use crate::workload::checks::{Check, CombinedResults, Priority};
+use crate::workload::checks::{Check, Priority};
 use crate::workload::imported::Notation;
-use crate::workload::{Explanation, Input, WorkloadResults};
+use crate::workload::{CheckedWorkload, Explanation, Input, WorkloadResults};
 
 /// Decides the models that `results` leave open, and adds the first one that isn't satisfied.
-pub(super) fn add(mut results: TransactionResults, input: &Input) -> Arc<dyn WorkloadResults> {
+pub(super) fn add(mut results: TransactionResults, input: &Input) -> CheckedWorkload {
     if !input.needs_evidence || results.verdict() != Verdict::Valid {
-        return Arc::new(results);
+        return CheckedWorkload::new(results);
     }
     let mut open = results.models.iter().filter(|model| results.leaves_open(**model));
     let unproven = open.find_map(|model| Unproven::check(*model, &results, input));
     results.is_proven = Some(unproven.is_none());
-    CombinedResults::add(Arc::new(results), unproven)
+    CheckedWorkload::new(results).with(unproven)
 }
 
 /// A model that the history violates, or that can't be verified.
