@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use serde::Deserialize;
-use world::record::absences::{Absence, absences};
-use world::record::history::{History, Process, Value};
+use world::record::faults::InjectedFault;
+use world::record::history::History;
 use world::record::holds::{HeldLink, held_links};
-use world::record::outages::{Outage, OutageKind};
+use world::record::outages::{OutageKind, outages};
 use world::time::Time;
 
 /// A period during which a node or a link didn't work. Its times are on the same clock as the operations' times.
@@ -65,13 +64,15 @@ impl FaultPeriod {
 
 /// All faults, in the order in which they started.
 pub(super) fn faults(history: &History) -> Vec<FaultPeriod> {
-    let outages = absences(history).into_iter().map(|absence| match absence {
-        Absence::Outage(Outage { node, kind, from, until, .. }) => match kind {
-            OutageKind::Killed => FaultPeriod::new(FaultKind::Kill(node), from, until),
-            OutageKind::Paused => FaultPeriod::new(FaultKind::Pause(node), from, until),
-        },
-        Absence::Destruction { node, at } => {
-            FaultPeriod::new(FaultKind::Destruction(node), at, None)
+    let all = outages(history);
+    let outages = all.iter().map(|outage| {
+        let (node, end) = (outage.node.clone(), outage.awaited_until(&all));
+        match outage.kind {
+            OutageKind::Killed => FaultPeriod::new(FaultKind::Kill(node), outage.from, end),
+            OutageKind::Paused => FaultPeriod::new(FaultKind::Pause(node), outage.from, end),
+            OutageKind::Destroyed => {
+                FaultPeriod::new(FaultKind::Destruction(node), outage.from, None)
+            }
         }
     });
     let holds = held_links(history).into_iter().map(|HeldLink { at, until, from, to, .. }| {
@@ -85,9 +86,15 @@ pub(super) fn faults(history: &History) -> Vec<FaultPeriod> {
 /// The cut links. If one partition replaces another, a link that both of them cut has a single fault.
 fn cuts(history: &History) -> Vec<FaultPeriod> {
     let mut cuts: Vec<FaultPeriod> = vec![];
+    let no_cuts = BTreeMap::new();
     // For each link that is cut now, its index in `cuts`.
     let mut active = BTreeMap::new();
-    for (time, blocked) in partition_changes(history) {
+    for (time, fault) in history.faults() {
+        let blocked = match fault {
+            InjectedFault::Partition { blocked, .. } => blocked,
+            InjectedFault::Heal => &no_cuts,
+            _ => continue,
+        };
         let mut previous = std::mem::take(&mut active);
         for (to, senders) in blocked {
             for from in senders {
@@ -102,16 +109,4 @@ fn cuts(history: &History) -> Vec<FaultPeriod> {
         previous.into_values().for_each(|index| cuts[index].end = Some(time.since(Time::ZERO)));
     }
     cuts
-}
-
-/// Each change of the network, with a map from each receiver to the senders that can't reach it afterwards.
-fn partition_changes(history: &History) -> impl Iterator<Item = (Time, BTreeMap<&str, Vec<&str>>)> {
-    let events = history.events().iter().filter(|event| event.process == Process::Nemesis);
-    events.filter_map(|event| match (event.f, &event.value) {
-        ("start-partition", Value::Json(value)) => {
-            Some((event.time, BTreeMap::deserialize(value.get(1)?).ok()?))
-        }
-        ("stop-partition", _) => Some((event.time, BTreeMap::new())),
-        _ => None,
-    })
 }

@@ -15,7 +15,7 @@ use world::json::value::JsonValue;
 use world::names::NodeNames;
 use world::record::history::{self as record, Value};
 use world::record::judgement::{Judgement, Objection, ObjectionKind};
-use world::record::serving::{has_judged_probes, without_probes};
+use world::record::serving_probes::{has_judged_probes, without_probes};
 use world::time::Time;
 use world::workload::custom::{PLACEHOLDER, in_words};
 use world::workload::{

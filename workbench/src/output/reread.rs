@@ -13,19 +13,8 @@ use world::json::fields::without_place;
 use world::json::file::read_list;
 use world::json::value::JsonValue;
 use world::names::NodeNames;
-use world::record::bytes::SERVER_BYTES;
-use world::record::classification::ProbeTraffic;
-use world::record::final_reader::FINAL_READER;
 use world::record::history::{Failure, History, Kind, OperationId, Value};
-use world::record::holds::HOLD;
-use world::record::hottest_key::HottestKey;
-use world::record::liveness::LIVENESS;
-use world::record::membership::MEMBERSHIP;
-use world::record::queues::Queues;
-use world::record::serving::{ServingRecord, Unsent};
-use world::record::steady_state::{
-    DiskSizes, DiskWrites, DowntimeWindow, Measurement, STEADY_STATE,
-};
+use world::record::nemesis::{self, Fact};
 use world::time::Time;
 use world::workload::WorkloadKind;
 use world::workload::custom::PLACEHOLDER;
@@ -33,30 +22,6 @@ use world::workload::custom::PLACEHOLDER;
 use super::upgrade;
 use crate::custom::registry::intern;
 use crate::store::Store;
-
-const NEMESIS: [&str; 21] = [
-    "start-partition",
-    "stop-partition",
-    "kill",
-    "start",
-    "pause",
-    "resume",
-    "clock",
-    HOLD,
-    MEMBERSHIP,
-    LIVENESS,
-    STEADY_STATE,
-    DiskSizes::NAME,
-    DiskWrites::NAME,
-    DowntimeWindow::NAME,
-    HottestKey::NAME,
-    Queues::NAME,
-    FINAL_READER,
-    ServingRecord::NAME,
-    Unsent::NAME,
-    ProbeTraffic::NAME,
-    SERVER_BYTES,
-];
 
 #[derive(Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -92,7 +57,7 @@ pub fn read_history(
     workload: WorkloadKind,
 ) -> io::Result<History> {
     let operations = || WorkloadKind::value_variants().iter().flat_map(|kind| kind.operations());
-    let known = |name: &str| NEMESIS.iter().chain(operations()).copied().find(|f| *f == name);
+    let known = |name: &str| operations().copied().find(|f| *f == name);
     read_events(file, nodes, workload, &known)
 }
 
@@ -101,7 +66,7 @@ pub(super) fn read_custom_history(file: impl BufRead, nodes: &NodeNames) -> io::
     read_events(file, nodes, PLACEHOLDER, &|name| Some(intern(name)))
 }
 
-/// `operation` converts the name of an operation or a fault to a `&'static str`, or returns `None` if it is unknown.
+/// `operation` converts the name of an operation to a `&'static str`, or returns `None` if it is unknown.
 fn read_events(
     mut file: impl BufRead,
     nodes: &NodeNames,
@@ -110,18 +75,34 @@ fn read_events(
 ) -> io::Result<History> {
     let mut history = History::new();
     let mut open = IndexMap::default();
+    let mut fact_values = vec![];
     read_list(&mut file, &mut |text| {
         let event: StoredEvent =
             serde_json::from_str(text).map_err(|error| without_place(&error))?;
-        let added = operation(&event.f)
-            .and_then(|f| event.add_to(&mut history, f, &mut open, nodes, workload));
+        let added = if event.process.is_u64() {
+            operation(&event.f)
+                .and_then(|f| event.add_to(&mut history, f, &mut open, nodes, workload))
+        } else {
+            event.add_fact_to(&mut history, &mut fact_values)
+        };
         added.ok_or_else(|| format!("no event of a history: {}", excerpt(text)))
     })?;
     Ok(history)
 }
 
 impl StoredEvent<'_> {
-    /// Adds the event to `history`. `open` holds each client's unfinished operation. Returns `None` if the event is
+    /// Adds an event of the nemesis to `history`. If its fault takes two events, `values` keeps the first value until
+    /// the second arrives. Returns `None` if the event is invalid.
+    fn add_fact_to(self, history: &mut History, values: &mut Vec<Json>) -> Option<()> {
+        values.push(serde_json::from_str(self.value.map_or("null", RawValue::get)).ok()?);
+        if values.len() >= nemesis::event_count(&self.f) {
+            history.record(self.time, Fact::parse(&self.f, values)?);
+            values.clear();
+        }
+        Some(())
+    }
+
+    /// Adds a client's event to `history`. `open` holds each client's unfinished operation. Returns `None` if the event is
     /// invalid, for example if it completes an operation that was never invoked.
     fn add_to(
         self,
@@ -135,10 +116,7 @@ impl StoredEvent<'_> {
             Some(value) => JsonValue::read(value).ok().map(Value::from),
             None => Some(Value::None),
         };
-        let Some(process) = self.process.as_u64() else {
-            history.nemesis(self.time, f, value()?);
-            return Some(());
-        };
+        let process = self.process.as_u64()?;
         if self.kind == "invoke" {
             let node = nodes.place(self.node.as_deref()?)?;
             let id = history.invoke(self.time, process, node, f, value()?, self.is_final);

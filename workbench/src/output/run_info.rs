@@ -8,7 +8,7 @@ use world::names::NodeNames;
 use world::record::history::History;
 use world::record::invalid_output::InvalidOutput;
 use world::record::journal::TrafficByKind;
-use world::record::outages::{Outage, OutageKind, outages};
+use world::record::outages::{Outage, outages};
 use world::record::partitions::PartitionRecord;
 use world::record::recording::Recording;
 use world::time::Time;
@@ -116,7 +116,7 @@ impl RunInfo {
             ),
             partitions: recording.partition_records(),
             outages: outages(&recording.history),
-            end: recording.history.events().last().map_or(Time::ZERO, |event| event.time),
+            end: recording.history.last_time(),
             traffic: recording.traffic,
             invalid_output: recording.invalid_output.clone(),
             unexpected_replies: recording.unexpected_replies.clone(),
@@ -153,7 +153,7 @@ impl RunInfo {
 
     /// The kills of a node, in order. The first kill ends the node's incarnation 0, the second ends incarnation 1, etc.
     pub(crate) fn kills(&self, node: usize) -> impl DoubleEndedIterator<Item = &Outage> {
-        let kills = self.outages.iter().filter(|outage| outage.kind == OutageKind::Killed);
+        let kills = self.outages.iter().filter(|outage| outage.kind.loses_memory());
         kills.filter(move |kill| kill.node == self.nodes[node])
     }
 

@@ -58,7 +58,7 @@ pub(crate) fn mistake_entries(results: &Results) -> String {
 /// The summary's rows about nodes that were down or paused. Empty if there were none.
 pub fn outage_entry(outages: &[Outage]) -> String {
     let rows = grouped(outages).map(|(outage, nodes)| {
-        format!("{}, {}: {nodes}", interval(outage.from, outage.until), outage.state())
+        format!("{}, {}: {nodes}", interval(outage.from, outage.until), outage.kind.state())
     });
     let mut summary = Summary::default();
     summary.list("Outages", rows, MAX_LISTED, |more| format!("{more} more, in results.json"));

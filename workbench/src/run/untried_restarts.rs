@@ -29,7 +29,7 @@ pub fn untried_restarts(run: &FinishedRun, options: &Options) -> Option<String> 
         answers().any(|(node, at)| at <= kill.from && (share_state || node == kill.node))
             && answers().any(|(node, at)| at >= restart && node == kill.node)
     };
-    let is_kill = |outage: &&Outage| outage.kind == OutageKind::Killed && !outage.is_destruction();
+    let is_kill = |outage: &&Outage| outage.kind == OutageKind::Killed;
     let mut kills = run.info.outages.iter().filter(is_kill).peekable();
     if !is_valid || kills.peek().is_none() || kills.any(is_tested) {
         return None;

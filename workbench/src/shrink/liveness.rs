@@ -16,8 +16,9 @@ use world::record::history::{History, Value};
 use world::record::liveness::probes;
 use world::record::membership::MembershipHistory;
 use world::record::outages::Verb;
-use world::record::serving::{MustServe, ServingRecord, without_probes};
-use world::record::steady_state::{DiskWrites, DowntimeWindow, Measurement};
+use world::record::serving::{MustServe, ServingRecord};
+use world::record::serving_probes::without_probes;
+use world::record::steady_state::{DiskWrites, DowntimeWindow};
 use world::time::Time;
 
 use super::case::Case;
@@ -53,7 +54,7 @@ impl Case {
         // Without faults, `--must-serve every-node` implies this limit, which must remain.
         if failure == FailureKind::Found(Finding::FAILURES)
             && self.options.built_in_workload().is_some_and(|workload| !workload.may_elect_leader())
-            && ServingRecord::find(history).is_some_and(|(_, record)| {
+            && history.measured::<ServingRecord>().is_some_and(|record| {
                 record.is_fault_free && record.must_serve == MustServe::EveryNode
             })
         {
@@ -72,7 +73,7 @@ impl Case {
             self.options.downtime_check(self.seed).map(|check| check.links());
         // The check for write-free reads reports `NO_PROGRESS` if no read succeeds. In that case, keep the check.
         let has_rejected_reads =
-            finding == Finding::NO_PROGRESS && DiskWrites::find(history).is_some();
+            finding == Finding::NO_PROGRESS && history.measured::<DiskWrites>().is_some();
         let kept = if has_rejected_reads { Finding::WRITES_ON_READ } else { finding };
         case.options.keep_steady_state_check(Some(kept));
         (case.options != self.options).then_some(case)
@@ -129,8 +130,8 @@ impl Case {
 
     /// The partition that the downtime check made in `history`, and the heals before and after it.
     fn downtime_faults(&self, history: &History) -> Vec<Step> {
-        let (Some(check), Some((_, window))) =
-            (self.options.downtime_check(self.seed), DowntimeWindow::find(history))
+        let (Some(check), Some(window)) =
+            (self.options.downtime_check(self.seed), history.measured::<DowntimeWindow>())
         else {
             return vec![];
         };

@@ -14,7 +14,6 @@ use world::names::NodeNames;
 use world::record::history::{Failure, History};
 use world::record::queues::{Queues, Trend};
 use world::record::recording::Recording;
-use world::record::steady_state::Measurement;
 
 use super::failure::FailureKind;
 use super::violation;
@@ -84,8 +83,8 @@ impl Symptoms {
 }
 
 fn has_growing_queue(history: &History) -> bool {
-    Queues::find(history).is_some_and(|(_, Queues { capacity, queues, .. })| {
-        queues.iter().any(|queue| queue.trend(capacity) == Trend::Growing)
+    history.measured::<Queues>().is_some_and(|Queues { capacity, queues, .. }| {
+        queues.iter().any(|queue| queue.trend(*capacity) == Trend::Growing)
     })
 }
 

@@ -180,7 +180,7 @@ fn findings_for_sweep(options: &Options, results: &Results) -> Vec<&'static str>
 
 /// Counts the outages of this `kind`. The destruction of a removed node is not a fault.
 fn count_injected(outages: &[Outage], kind: OutageKind) -> usize {
-    outages.iter().filter(|outage| outage.kind == kind && !outage.is_destruction()).count()
+    outages.iter().filter(|outage| outage.kind == kind).count()
 }
 
 /// Whether none of a seed's kills could have revealed lost state. A scenario's kills are its author's choice.

@@ -2,11 +2,12 @@
 
 use serde_json::json;
 use world::checker::Availability;
+use world::record::faults::InjectedFault;
 use world::record::history::{Failure, Value};
 use world::record::invalid_output::{InvalidLine, InvalidOutputOf};
 use world::time::Time;
 
-use crate::checks::run::Run;
+use crate::checks::run::{Run, partition};
 
 /// Three nodes echo three times.
 pub fn valid_echo() -> Run {
@@ -134,12 +135,8 @@ pub fn invalid_counter() -> Run {
 
 pub fn every_event() -> Run {
     let mut run = Run::new();
-    let mut nemesis = |ms, f, value| run.history.nemesis(Time::from_millis(ms), f, value);
-    let cut = json!(["isolated", {"n0": ["n1"], "n1": ["n0", "n2"], "n2": ["n1"]}]);
-    nemesis(0, "start-partition", Value::Json(json!("one")));
-    nemesis(0, "start-partition", Value::Json(cut));
-    nemesis(9_000, "stop-partition", Value::None);
-    nemesis(9_000, "stop-partition", Value::Json(json!("network-healed")));
+    run.history.record(Time::ZERO, partition());
+    run.history.record(Time::from_millis(9_000), InjectedFault::Heal);
     let (broadcast, unanswered) = (run.broadcast(10_000, 1), run.broadcast(10_001, 2));
     run.acknowledge(10_002, broadcast);
     let malformed = run.read(10_003, 0);

@@ -9,7 +9,7 @@ use world::time::Time;
 use world::workload::set::OddReads;
 use world::workload::{EchoResults, UniqueIdsResults, WorkloadKind};
 
-use crate::checks::run::Run;
+use crate::checks::run::{Run, partition};
 
 fn echo(run: &Run) -> EchoResults {
     let results = run.check(WorkloadKind::Echo);
@@ -48,7 +48,7 @@ fn stats_count_how_operations_ended() {
     let (broadcast, read, cut_off) = (run.broadcast(2, 0), run.read(2, 1), run.read(2, 2));
     run.info(3, broadcast, Failure::Timeout);
     run.fail(3, read, Failure::Timeout);
-    run.history.nemesis(Default::default(), "start-partition", Value::None);
+    run.history.record(Default::default(), partition());
     let _ = cut_off;
 
     let stats = run.check(WorkloadKind::Broadcast).stats;

@@ -5,10 +5,11 @@ use std::ops::Range;
 use serde_json::{Value as Json, json};
 use world::checker::{Availability, Targets};
 use world::names::NodeNames;
+use world::record::faults::InjectedFault;
 use world::record::history::{Failure, History, Kind, OperationId, Value};
 use world::record::invalid_output::InvalidOutput;
 use world::record::journal::{MessageCounts, TrafficByKind};
-use world::record::outages::{self, Verb};
+use world::record::outages::Verb;
 use world::record::value_set::ValueSet;
 use world::time::Time;
 use world::workload::set::SetFullResults;
@@ -21,8 +22,18 @@ pub fn nodes() -> NodeNames {
 
 /// Records that `nodes` are killed, started, paused or resumed.
 pub fn nemesis(run: &mut Run, ms: i64, verb: Verb, nodes: &[&str]) {
-    let hit: Vec<_> = nodes.iter().map(|node| (*node, None)).collect();
-    outages::record(&mut run.history, Time::from_millis(ms), verb, json!(nodes), &hit);
+    let targets = Some(nodes.iter().map(|node| node.to_string()).collect());
+    let hit = nodes.iter().map(|node| (node.to_string(), None)).collect();
+    run.history.record(Time::from_millis(ms), InjectedFault::Nodes { verb, targets, hit });
+}
+
+/// A partition that separates n1 from the other two nodes.
+pub fn partition() -> InjectedFault {
+    let blocked = json!({"n0": ["n1"], "n1": ["n0", "n2"], "n2": ["n1"]});
+    InjectedFault::Partition {
+        shape: "one".into(),
+        blocked: serde_json::from_value(blocked).unwrap(),
+    }
 }
 
 /// A run of three nodes. Process p uses node p mod 3; times are in milliseconds.

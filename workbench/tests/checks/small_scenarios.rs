@@ -10,12 +10,13 @@ use workbench::shrink::{Effort, FailureKind, shrink};
 use workbench::simulation::{JudgedRun, judge_run};
 use world::checker::Verdict::{Invalid, Unknown, Valid};
 use world::checker::{Availability, Finding};
-use world::record::history::{Failure, Value};
+use world::record::faults::InjectedFault;
+use world::record::history::Failure;
 use world::record::outages::Verb;
 use world::time::Time;
 use world::workload::WorkloadKind::{self, Broadcast, Echo, LinKv, TxnListAppend, TxnRwRegister};
 
-use crate::checks::run::{Run, nemesis};
+use crate::checks::run::{Run, nemesis, partition};
 use crate::support::scenario_options;
 
 const CORRECT: u8 = 0;
@@ -143,8 +144,8 @@ fn a_fault_excuses_only_the_operations_that_it_can_affect() {
     assert_eq!(verdicts, [Valid, Invalid, Valid]);
     let after_partition = |ms| {
         let mut run = cluster();
-        run.history.nemesis(Time::ZERO, "start-partition", Value::None);
-        run.history.nemesis(Time::from_millis(8_000), "stop-partition", Value::None);
+        run.history.record(Time::ZERO, partition());
+        run.history.record(Time::from_millis(8_000), InjectedFault::Heal);
         run.availability = Some(Availability::Fraction(0.9));
         let results = timeout(run, ms, "write").check_scenario(LinKv);
         [results.stats.verdict, results.availability.verdict]

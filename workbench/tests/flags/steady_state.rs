@@ -13,7 +13,7 @@ use workbench::report::message_window::{MessageWindow, Window};
 use workbench::shrink::{Effort, shrink, story};
 use workbench::simulation::{JudgedRun, judge_run};
 use world::checker::Verdict;
-use world::record::steady_state::{DiskSizes, DowntimeWindow, Measurement};
+use world::record::steady_state::{DiskSizes, DowntimeWindow};
 use world::time::Time;
 
 use super::{explanation, findings, rejection, run};
@@ -82,7 +82,7 @@ fn the_data_of_lin_kv_is_one_value_for_each_key() {
         { at = 0, node = 'n0', op = 'write', value = [7, 1] }, { at = 1, node = 'n0', op = 'write', value = [7, 2] },
         { at = 2, node = 'n0', op = 'write', value = [10, 2] }, { at = 3, node = 'n0', op = 'read', value = [3] }]",
     );
-    let (_, sizes) = DiskSizes::find(&run.recording.history).unwrap();
+    let sizes = run.recording.history.measured::<DiskSizes>().unwrap();
     assert_eq!(sizes.data, r#"{"7":2,"10":0}"#.len() as u64);
 }
 
@@ -163,7 +163,7 @@ fn each_kind_of_faulty_link_leaves_the_majority_connected() {
         let flags =
             "-w txn-list-append --node-count 5 --time-limit 1 --liveness 1 --max-downtime 400";
         let run = run::<Logged<Careful>>(&format!("{flags} --minority-links {links}"), 1);
-        let (_, window) = DowntimeWindow::find(&run.recording.history).unwrap();
+        let window = run.recording.history.measured::<DowntimeWindow>().unwrap();
         let span = run.recording.partitions.last().unwrap();
         assert_eq!((span.from, span.until), (window.failed, window.rejoins));
         assert_eq!(window.rejoins.is_some(), links == "rejoining");
@@ -203,8 +203,10 @@ fn a_leader_may_stay_in_the_minority_while_it_has_a_quorum_and_need_not_forward(
         ))
     });
     let is_cut_off = |run: &JudgedRun| {
-        DowntimeWindow::find(&run.recording.history)
-            .is_some_and(|(_, window)| window.minority == ["n0"])
+        run.recording
+            .history
+            .measured::<DowntimeWindow>()
+            .is_some_and(|window| window.minority == ["n0"])
     };
     let run = runs.take(30).find(is_cut_off).unwrap();
     assert_eq!(run.results.verdict, Verdict::Valid, "{}", explanation(&run));
@@ -215,7 +217,8 @@ fn a_leader_that_does_not_forward_meets_the_smallest_downtime_limit() {
     // With partial links, all three nodes are probed. The check runs only if n0 passes the liveness check.
     let settings = "max-downtime = 200\nminority-links = 'partial'";
     let mut runs = (1..30).map(|seed| lists::<FixedLeader>(&format!("{settings}\nseed = {seed}")));
-    let run = runs.find(|run| DowntimeWindow::find(&run.recording.history).is_some()).unwrap();
+    let run =
+        runs.find(|run| run.recording.history.measured::<DowntimeWindow>().is_some()).unwrap();
     assert_eq!(run.results.verdict, Verdict::Valid, "{}", explanation(&run));
 }
 

@@ -145,19 +145,6 @@ fn every_large_workload_has_the_same_modules() {
     }
 }
 
-/// `outages` lists a destruction as a kill that never ends, which would excuse everything after it.
-#[test]
-fn checks_use_absences_instead_of_outages() {
-    let mut all = modules(&folder("crates/world/src"), &[]);
-    // `failures` only describes the outages that it has chosen from the absences.
-    all.retain(|module, code| {
-        module.iter().any(|name| name.starts_with("check"))
-            && module.last().is_some_and(|name| name != "failures")
-            && code.contains("outages(history)")
-    });
-    assert_eq!(all.into_keys().collect::<Vec<_>>(), Vec::<Module>::new());
-}
-
 #[test]
 fn no_two_types_of_a_crate_have_the_same_name() {
     for (src, _) in map() {

@@ -22,12 +22,12 @@ pub fn write_text(
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let out = &mut BufWriter::new(out);
-    for event in history.events() {
+    for event in history.stored_events() {
         let (process, kind, f) = (event.process, event.kind.name(), event.f);
         write!(out, "{process}\t:{kind}\t:{f}\t")?;
         match &event.value {
             Value::Set(elements) => write_elements(elements, out)?,
-            _ => write!(out, "{}", workload.value_to_edn(event))?,
+            _ => write!(out, "{}", workload.value_to_edn(&event))?,
         }
         if let Some(failure) = &event.failure {
             write!(out, "\t{}", error(failure))?;
@@ -67,9 +67,9 @@ pub fn write_json(history: &History, nodes: &NodeNames, out: &mut dyn Write) -> 
             receivers[completed] = Some(&nodes[operation.node]);
         }
     }
-    for (event, node) in history.events().iter().zip(receivers) {
+    for (event, node) in history.stored_events().zip(receivers) {
         out.write_all(if event.index == 0 { b"[" } else { b",\n" })?;
-        serde_json::to_writer(&mut *out, &EventLine::new(event, node))?;
+        serde_json::to_writer(&mut *out, &EventLine::new(&event, node))?;
     }
     let start = if history.events().is_empty() { "[" } else { "" };
     writeln!(out, "{start}]")?;

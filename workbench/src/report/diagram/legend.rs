@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use world::endpoint::Endpoint;
-use world::record::outages::{Outage, OutageKind};
+use world::record::outages::OutageKind;
 
 use super::layout::{End, Layout, Shape};
 use super::selection::{DiagramMessage, Direction};
@@ -41,8 +41,6 @@ pub enum Sign {
     Unwalled,
     /// A bar on a lifeline.
     Outage(OutageKind),
-    /// A grey bar on a lifeline.
-    Destroyed,
     /// Shading that marks a single instant. The diagram widens such an instant to show the order of its events.
     Wide,
 }
@@ -61,7 +59,7 @@ pub fn signs(layout: &Layout) -> Vec<Sign> {
         bands.map(|band| if band.walls.is_empty() { Sign::Unwalled } else { Sign::Walled }),
     );
     signs.extend(layout.moments.wide().next().map(|_| Sign::Wide));
-    signs.extend(layout.outages().map(|(outage, ..)| Sign::of_outage(outage)));
+    signs.extend(layout.outages().map(|(outage, ..)| Sign::Outage(outage.kind)));
     signs.sort();
     signs.dedup();
     signs
@@ -91,10 +89,6 @@ pub fn of(message: &DiagramMessage, shape: &Shape) -> (Sign, Option<Sign>) {
 }
 
 impl Sign {
-    pub fn of_outage(outage: &Outage) -> Sign {
-        if outage.is_destruction() { Sign::Destroyed } else { Sign::Outage(outage.kind) }
-    }
-
     pub fn meaning(self) -> Cow<'static, str> {
         Cow::Borrowed(match self {
             Sign::Value(f) => return Cow::Owned(format!("a client {f}s a value")),
@@ -109,7 +103,7 @@ impl Sign {
             Sign::Missed => "its receiver is down",
             Sign::Outage(OutageKind::Killed) => "down: killed, and not yet restarted",
             Sign::Outage(OutageKind::Paused) => "paused: messages wait for it",
-            Sign::Destroyed => "removed from the cluster, and destroyed",
+            Sign::Outage(OutageKind::Destroyed) => "removed from the cluster, and destroyed",
             Sign::Duplicate => "the same message, arriving again",
             Sign::Edge => "in flight at the edge of the picture",
             Sign::Walled => "a partition: no message crosses the dashed line",
@@ -126,9 +120,7 @@ impl Sign {
             Sign::Dropped | Sign::Missed => "dropped",
             Sign::Lost => "lost",
             Sign::Message | Sign::Typed | Sign::Duplicate | Sign::Edge => "message",
-            Sign::Walled | Sign::Unwalled | Sign::Outage(_) | Sign::Destroyed | Sign::Wide => {
-                "ground"
-            }
+            Sign::Walled | Sign::Unwalled | Sign::Outage(_) | Sign::Wide => "ground",
         }
     }
 }

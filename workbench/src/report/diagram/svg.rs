@@ -126,7 +126,7 @@ impl Picture {
         }
         for (outage, from, to) in layout.outages() {
             put!(self, "<g><title>{}</title>", Escaped(&outage.in_words()));
-            self.outage(Sign::of_outage(outage), from, to);
+            self.outage(Sign::Outage(outage.kind), from, to);
             put!(self, "</g>");
         }
         let mut to_scale = left;
@@ -318,7 +318,7 @@ impl Picture {
             }
             Sign::Message | Sign::Typed | Sign::Reply | Sign::ServiceReply => self.arrow(from, to),
             Sign::Duplicate => self.line(from, to, End::Delivered, true),
-            Sign::Outage(_) | Sign::Destroyed => self.outage(sign, from, to),
+            Sign::Outage(_) => self.outage(sign, from, to),
             Sign::Dropped | Sign::Missed => self.line(from, to, End::Dropped, false),
             Sign::Lost => self.line(from, to, End::Lost, false),
             Sign::Edge => self.line(from, to, End::Edge, false),

@@ -150,7 +150,7 @@ fn stable_latencies(results: &SetFullResults) -> Table {
 fn outages(info: &RunInfo) -> Table {
     let rows = grouped(&info.outages).take(MAX_LISTED).map(|(outage, nodes)| {
         let until = outage.until.map_or("the end".to_owned(), whole);
-        vec![whole(outage.from), until, outage.state().to_owned(), nodes]
+        vec![whole(outage.from), until, outage.kind.state().to_owned(), nodes]
     });
     Table {
         caption: "Outages",

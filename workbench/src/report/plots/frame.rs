@@ -81,13 +81,13 @@ impl Across<'_> {
         let partitions =
             info.cutting_partitions().map(|partition| (partition.from, partition.until));
         let outages = |kind| {
-            let of_kind = grouped(&info.outages)
-                .filter(|(outage, _)| outage.kind == kind && !outage.is_destruction());
+            let of_kind = grouped(&info.outages).filter(|(outage, _)| outage.kind == kind);
             of_kind.map(|(outage, _)| (outage.from, outage.until)).collect()
         };
         // A destroyed node never returns. Mark its destruction with a thin band instead of shading the rest of the run.
         let thin = Duration::from_secs_f64(duration(info) / 200.0);
-        let destructions = grouped(&info.outages).filter(|(outage, _)| outage.is_destruction());
+        let destructions =
+            grouped(&info.outages).filter(|(outage, _)| outage.kind == OutageKind::Destroyed);
         let destructions = destructions.map(|(outage, _)| (outage.from, Some(outage.from + thin)));
         let shade = |words, colour, spans| Shade { words, colour, spans };
         let mut shades = vec![

@@ -18,7 +18,6 @@ pub(crate) use latency::any_wait;
 use world::error::Error;
 use world::record::load::Load;
 use world::record::queues::Queues;
-use world::record::steady_state::Measurement;
 
 use super::operations::ShownOperation;
 use super::traffic::Traffic;
@@ -62,7 +61,7 @@ pub fn plots(
 ///
 /// Fails if the journal cannot be read.
 pub fn load_plots(run: &FinishedRun) -> Result<Vec<Plot>, Error> {
-    let Some((_, Queues { capacity, healed, .. })) = Queues::find(&run.history) else {
+    let Some(&Queues { capacity, healed, .. }) = run.history.measured::<Queues>() else {
         return Ok(vec![]);
     };
     run.journal.read(|journal| {

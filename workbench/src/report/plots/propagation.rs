@@ -2,7 +2,6 @@
 
 use std::io;
 
-use world::record::outages::OutageKind;
 use world::record::propagation::Propagation;
 
 use super::Plot;
@@ -60,7 +59,7 @@ pub fn plot(info: &RunInfo, propagation: &Propagation) -> io::Result<Plot> {
              overlapping values share a mark."
         ),
     };
-    if info.outages.iter().any(|outage| outage.kind == OutageKind::Killed) {
+    if info.outages.iter().any(|outage| outage.kind.loses_memory()) {
         note += " A node that was killed may have lost a value after receiving it.";
     }
     let frame = Frame {

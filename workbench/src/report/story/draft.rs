@@ -11,7 +11,7 @@ use world::record::activity::{Activity, ActivityKind, observes_disks};
 use world::record::clocks::clock_changes;
 use world::record::history::History;
 use world::record::holds;
-use world::record::outages::{Outage, changes};
+use world::record::outages::{OutageKind, changes};
 use world::record::partitions::PartitionRecord;
 use world::text::{counted, cut};
 use world::time::Time;
@@ -416,7 +416,7 @@ fn faults(message_window: &MessageWindow, history: &History, style: Style) -> Ve
     let mut lines: Vec<Line> = faults.drain(..).map(line).collect();
     let members = reconfigurations::lines(message_window, history);
     let (destructions, others): (Vec<_>, Vec<_>) =
-        outages.iter().cloned().partition(Outage::is_destruction);
+        outages.iter().cloned().partition(|outage| outage.kind == OutageKind::Destroyed);
     // Without a grace period, a node is destroyed at the instant of the acknowledgement that removes it.
     let destructions: Vec<Line> = changes(&destructions)
         .into_iter()
@@ -433,7 +433,7 @@ fn faults(message_window: &MessageWindow, history: &History, style: Style) -> Ve
         members.into_iter().map(|line| Line { text: cut(line.text, MAX_FAULT_CHARS), ..line }),
     );
     faults.extend(changes(&others));
-    faults.extend(outages.iter().filter(|outage| !outage.is_destruction()).filter_map(|outage| {
+    faults.extend(others.iter().filter_map(|outage| {
         Some((outage.from, format!("{}'s disk {}", outage.node, outage.disk.as_ref()?)))
     }));
     faults

@@ -6,7 +6,7 @@ use world::compact::IndexMap;
 use world::json::fields::Fields;
 use world::record::history::{Event, Failure, History, Kind};
 use world::record::liveness::probes;
-use world::record::serving;
+use world::record::serving_probes::first_probe;
 use world::text::{counted, cut};
 use world::time::Time;
 
@@ -71,8 +71,7 @@ impl<'a> Narrator<'a> {
         let quoter =
             Quoter::new(events.map(|event| window.workload().value_in_words(&event.value)));
 
-        let serving_probe =
-            serving::first_probe(history).and_then(|first| history.pairs().nth(first));
+        let serving_probe = first_probe(history).and_then(|first| history.pairs().nth(first));
         let first_probe =
             probes(history).next().or(serving_probe).map(|(_, invoked, _)| invoked.index);
 

@@ -1,7 +1,8 @@
 //! The lines of a story (the list of a run's events) about changes of the cluster's members.
 
+use world::record::faults::MembershipEvent;
 use world::record::history::History;
-use world::record::membership::{self, MembershipEvent, RECONFIGURE, membership_events};
+use world::record::membership::{self, RECONFIGURE, membership_events};
 use world::time::Time;
 
 use super::line::{Line, Rank};

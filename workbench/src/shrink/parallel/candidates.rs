@@ -11,7 +11,7 @@ use world::checker::Verdict;
 use world::network::delays::Delay;
 use world::network::faults::MessageFaults;
 use world::record::classification::{Purpose, operations_for};
-use world::record::serving::has_judged_probes;
+use world::record::serving_probes::has_judged_probes;
 
 use super::guesses;
 use super::rank::{MARGIN, has_concurrent_operations, is_simpler};

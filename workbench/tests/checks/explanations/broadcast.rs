@@ -1,13 +1,11 @@
 //! The explanations of broadcasts and sets. `missing_values.rs` tests what they say about messages.
 
-use std::time::Duration;
-
 use serde_json::json;
 use workbench::output::seed_outcome::{PartitionOutcome, SeedOutcome};
 use workbench::output::tally::Tally;
 use world::checker::Verdict;
 use world::network::partition::PartitionShape;
-use world::record::liveness;
+use world::record::measurements::LivenessDemand;
 use world::time::Time;
 use world::workload::WorkloadKind::{Broadcast, GSet};
 
@@ -54,7 +52,8 @@ fn the_summary_says_why_fewer_values_are_lost_than_missing() {
 #[test]
 fn a_liveness_check_does_not_hide_the_broadcast_values() {
     let mut run = Run::new();
-    liveness::record(&mut run.history, Time::ZERO, &["n0", "n1"], Duration::from_secs(5));
+    let majority = vec!["n0".to_owned(), "n1".to_owned()];
+    run.history.record(Time::ZERO, LivenessDemand { majority, seconds: 5.0, node: None });
     run.broadcast_ok(1..2, 0);
     let results = run.check(Broadcast).workload;
     assert!(results.more_edn().iter().any(|(key, _)| *key == "liveness"));

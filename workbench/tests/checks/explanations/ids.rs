@@ -1,8 +1,7 @@
 //! The explanations of duplicated IDs.
 
 use serde_json::{Value as Json, json};
-use world::clock::ClockError;
-use world::record::clocks;
+use world::record::faults::InjectedFault;
 use world::time::Time;
 use world::workload::DuplicatedId;
 use world::workload::WorkloadKind::UniqueIds;
@@ -40,7 +39,8 @@ fn only_numeric_ids_have_a_range() {
 #[test]
 fn reasons_keep_their_type_when_they_mention_a_clock() {
     let mut run = Run::new();
-    clocks::record(&mut run.history, Time::ZERO, "n0", ClockError::in_seconds(-1.0, 0.0));
+    run.history
+        .record(Time::ZERO, InjectedFault::Clock { node: "n0".into(), offset: -1.0, drift: 0.0 });
     (0..2).for_each(|_| then(&mut run, 0, "generate", Json::Null, json!(7)));
     assert_contains(&printed(&run, UniqueIds), "n0's wall clock was");
     assert_eq!(explain(&run, UniqueIds).of::<DuplicatedId>().len(), 1);

@@ -130,7 +130,7 @@ impl Facts {
         });
         let sides = run.info.partitions.iter().map(|partition| partition.sides.clone());
         let mut hits = vec![];
-        for event in run.recording.history.events() {
+        for event in run.recording.history.stored_events() {
             if let (
                 Process::Nemesis,
                 "kill" | "start" | "pause" | "resume",

@@ -7,11 +7,10 @@ use serde::{Deserialize, Serialize};
 use super::stats::WorkloadCounts;
 use super::{NetResults, Quantiles, StatsResults, Verdict};
 use crate::numbers::whole;
-use crate::record::bytes::server_bytes;
-use crate::record::classification::{ProbeTraffic, Purpose, operations_for};
+use crate::record::classification::{Purpose, operations_for};
 use crate::record::history::{History, Kind};
 use crate::record::hottest_key::HottestKey;
-use crate::record::steady_state::Measurement;
+use crate::record::measurements::{ProbeTraffic, ServerBytes};
 use crate::text::counted;
 
 /// The limits that a run must stay within. All are off by default.
@@ -116,17 +115,17 @@ pub(crate) fn check(
     latencies: Option<Quantiles>,
 ) -> Vec<Target> {
     let WorkloadCounts { invoked, failures, .. } = WorkloadCounts::of(history);
-    let (probes, operations) = match ProbeTraffic::find(history) {
-        Some((_, probes)) => (probes, invoked),
+    let (probes, operations) = match history.measured::<ProbeTraffic>() {
+        Some(probes) => (*probes, invoked),
         // If a run from an older release has probes, their traffic is included, so they must count as operations.
         None => (ProbeTraffic::default(), net.operations),
     };
     let per_operation = |total: u64| (operations > 0).then(|| total as f64 / operations as f64);
     let messages = per_operation(net.traffic.servers.messages.saturating_sub(probes.messages));
     let mut all = compare(targets, messages, failures - stats.unreachable.excused(), latencies);
-    all.extend(server_bytes(history).map(|(bytes, limit)| {
-        let measured = per_operation(bytes.saturating_sub(probes.bytes)).map(f64::ceil);
-        Target { name: BYTES, unit: "", limit: limit as f64, measured }
+    all.extend(history.measured::<ServerBytes>().map(|bytes| {
+        let measured = per_operation(bytes.delivered.saturating_sub(probes.bytes)).map(f64::ceil);
+        Target { name: BYTES, unit: "", limit: bytes.max_per_op as f64, measured }
     }));
     all.extend(check_hot_key(history));
     all
@@ -155,7 +154,7 @@ fn compare(
 
 /// Checks the hottest key's share against its limit. `None` if the run had no such limit, or too few operations.
 pub(crate) fn check_hot_key(history: &History) -> Option<Target> {
-    let (_, hottest) = HottestKey::find(history)?;
+    let hottest = history.measured::<HottestKey>()?;
     let successes = operations_for(history, &[Purpose::Planned])
         .filter(|(_, _, completed)| completed.is_some_and(|event| event.kind == Kind::Ok));
     let (limit, measured) = (hottest.max_percent as f64, Some(hottest.percent() as f64));

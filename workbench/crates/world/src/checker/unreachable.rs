@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::names::NodeNames;
-use crate::record::absences::{Absence, absences};
 use crate::record::classification::{Purpose, operations_for};
 use crate::record::history::{Event, Failure, History};
+use crate::record::outages::{Outage, outages};
 use crate::time::Time;
 
 /// How long a node may take to recover from an outage. `--excuse-outages` also excuses failures during this time.
@@ -61,18 +61,17 @@ pub(crate) fn failed_operations<'a>(
     nodes: &NodeNames,
     purposes: &'a [Purpose],
 ) -> impl Iterator<Item = FailedOperation<'a>> {
-    let mut by_node: Vec<Vec<Absence>> = vec![vec![]; nodes.count()];
-    for absence in absences(history) {
-        if let Some(node) = nodes.place(absence.node()) {
-            by_node[node].push(absence);
+    let mut by_node: Vec<Vec<Outage>> = vec![vec![]; nodes.count()];
+    for outage in outages(history) {
+        if let Some(node) = nodes.place(&outage.node) {
+            by_node[node].push(outage);
         }
     }
     operations_for(history, purposes).filter_map(move |(operation, invoked, completed)| {
         let (node, at, failure) = (operation.node, completed?.time, completed?.failure.as_ref()?);
-        let absences = &by_node[node];
-        let last = absences[..absences.partition_point(|absence| absence.start() <= at)].last();
-        let is_unreachable =
-            last.is_some_and(|last| last.stops_node(invoked.time - RECOVERY_GRACE, at));
+        let outages = &by_node[node];
+        let last = outages[..outages.partition_point(|outage| outage.from <= at)].last();
+        let is_unreachable = last.is_some_and(|last| last.meets(invoked.time - RECOVERY_GRACE, at));
         Some(FailedOperation { node, invoked, at, failure, is_unreachable })
     })
 }

@@ -108,6 +108,9 @@ fn faults(
             Strike::Outage(OutageKind::Paused) => {
                 steps.extend([step(at, Verb::Pause), step(next, Verb::Resume)]);
             }
+            Strike::Outage(OutageKind::Destroyed) => {
+                unreachable!("only a reconfiguration destroys a node")
+            }
         }
         at = next;
     }

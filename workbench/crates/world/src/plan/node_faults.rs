@@ -37,7 +37,7 @@ pub struct NodeNemesis {
 impl NodeNemesis {
     /// A nemesis that causes these `kinds` of outage, and acts every `interval` on average.
     pub fn new(kinds: &[OutageKind], nodes: usize, interval: Duration, seed: u64) -> NodeNemesis {
-        let series = kinds.iter().map(|kind| kind.verbs());
+        let series = kinds.iter().filter_map(|kind| kind.verbs());
         let rng = random::generator(seed, "node nemesis");
         NodeNemesis { rng, nodes, interval, time: Time::ZERO, series: series.collect() }
     }

@@ -15,14 +15,12 @@
 
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use crate::names::NodeNames;
 use crate::record::history::{Event, Failure, History, Operation, Value};
-use crate::record::liveness::LIVENESS;
-use crate::record::serving::first_probe;
-use crate::record::steady_state::{Measurement, STEADY_STATE};
+use crate::record::measurements::{LivenessDemand, SteadyStateStart};
+use crate::record::serving_probes::first_probe;
 use crate::time::Time;
 
 /// Why an operation was sent.
@@ -50,8 +48,7 @@ pub fn operations_for<'a>(
     history: &'a History,
     purposes: &'a [Purpose],
 ) -> impl Iterator<Item = (&'a Operation, &'a Event, Option<&'a Event>)> {
-    let liveness = history.nemesis_events().find(|event| event.is_nemesis(LIVENESS));
-    let liveness = liveness.map(|event| event.index);
+    let liveness = history.recorded::<LivenessDemand>().map(|start| start.index);
     let serving = first_probe(history).and_then(|first| history.operations().get(first));
     history.pairs().filter(move |(_, invoked, _)| {
         let purpose = if serving.is_some_and(|first| first.invoked <= invoked.index) {
@@ -71,8 +68,7 @@ pub fn operations_for<'a>(
 pub(crate) fn liveness_probes(
     history: &History,
 ) -> impl Iterator<Item = (&Operation, &Event, Option<&Event>)> {
-    let end = history.nemesis_events().rfind(|event| event.is_nemesis(STEADY_STATE));
-    let end = end.map_or(usize::MAX, |event| event.index);
+    let end = history.recorded::<SteadyStateStart>().map_or(usize::MAX, |start| start.index);
     operations_for(history, &[Purpose::LivenessProbe])
         .filter(move |(operation, ..)| operation.invoked < end)
 }
@@ -114,17 +110,4 @@ pub fn is_refusal(completion: &Event) -> bool {
 /// Whether a failure only means that the node couldn't execute the request at that moment.
 pub(crate) fn is_unavailability(failure: &Failure) -> bool {
     !(failure.is_permanent() || failure.is_about_data() && failure.is_definite())
-}
-
-/// The traffic between servers while checks were sending probes. It is recorded only if a target limits the traffic.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ProbeTraffic {
-    /// How many messages were sent.
-    pub messages: u64,
-    /// How many bytes were delivered.
-    pub bytes: u64,
-}
-
-impl Measurement for ProbeTraffic {
-    const NAME: &'static str = "probe-traffic";
 }

@@ -1,17 +1,13 @@
-//! Records changes to the nodes' wall clocks in the history, and reads them back.
-
-use serde_json::json;
+//! The changes to the nodes' wall clocks during a run.
 
 use crate::clock::ClockError;
 use crate::compact::IndexMap;
-use crate::record::history::{Event, History, Value};
+use crate::record::faults::InjectedFault;
+use crate::record::history::History;
 use crate::time::Time;
 
-/// The name of a clock change in histories and scenarios.
+/// The name of a clock change in scenarios.
 pub const CLOCK: &str = "clock";
-
-/// If no node read its clock during a run, the history ends with a `clock` event that has this value.
-const UNREAD: &str = "never read";
 
 /// A change to a node's wall clock.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,37 +18,22 @@ pub struct ClockChange {
     after: ClockError,
 }
 
-/// Records that from `time` on, a node's clock is wrong by `error` (an offset and a drift).
-pub fn record(history: &mut History, time: Time, node: &str, error: ClockError) {
-    let value = json!({"node": node, "offset": error.offset(), "drift": error.drift()});
-    history.nemesis(time, CLOCK, Value::Json(value));
-}
-
-/// Records that the clock changes had no effect, because no node read its wall clock. Call this at the end of a run.
-pub fn record_unread(history: &mut History) {
-    let end = history.events().last().map_or(Time::ZERO, |event| event.time);
-    history.nemesis(end, CLOCK, Value::Json(json!(UNREAD)));
-}
-
-pub(crate) fn were_unread(history: &History) -> bool {
-    let last = history.nemesis_events().rfind(|event| event.is_nemesis(CLOCK));
-    last.is_some_and(|event| matches!(&event.value, Value::Json(value) if value == UNREAD))
-}
-
 /// The changes in a run, in order.
 pub fn clock_changes(history: &History) -> Vec<ClockChange> {
     let mut errors: IndexMap<&str, (Time, ClockError)> = IndexMap::default();
-    let changes = history.nemesis_events().filter_map(parse).map(|(at, node, after)| {
+    let mut changes = vec![];
+    for (at, fault) in history.faults() {
+        let InjectedFault::Clock { node, offset, drift } = fault else { continue };
+        let after = ClockError::in_seconds(*offset, *drift);
         let (since, error) = errors.insert(node, (at, after)).unwrap_or_default();
-        ClockChange { at, node: node.to_owned(), before: error.after(at.since(since)), after }
-    });
-    changes.collect()
-}
-
-fn parse(event: &Event) -> Option<(Time, &str, ClockError)> {
-    let value = event.nemesis_json(CLOCK)?;
-    let error = ClockError::in_seconds(value["offset"].as_f64()?, value["drift"].as_f64()?);
-    Some((event.time, value["node"].as_str()?, error))
+        changes.push(ClockChange {
+            at,
+            node: node.clone(),
+            before: error.after(at.since(since)),
+            after,
+        });
+    }
+    changes
 }
 
 impl ClockChange {

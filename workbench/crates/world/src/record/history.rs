@@ -1,5 +1,6 @@
-//! The history of a run: every operation, when it was invoked and how it completed.
+//! The history of a run: every operation, when it was invoked and how it completed, and the faults and measurements.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use serde_json::Value as Json;
@@ -10,7 +11,10 @@ use crate::json::value::JsonValue;
 use crate::record::activity::Activity;
 use crate::record::claims::Conflict;
 use crate::record::closed_client::ReplyToClosedClient;
+use crate::record::faults::InjectedFault;
 use crate::record::judgement::Judgement;
+use crate::record::measurements::Measured;
+use crate::record::nemesis::{self, Fact};
 use crate::record::states::NodeTrack;
 use crate::record::value_set::ValueSet;
 use crate::time::Time;
@@ -66,7 +70,7 @@ impl Kind {
 pub enum Value {
     /// Nothing, as when a read is invoked.
     None,
-    /// A JSON value, such as a text to echo, a value to broadcast, an ID or a partition.
+    /// A JSON value, such as a text to echo, a value to broadcast or an ID.
     Json(Json),
     /// A value from a node, kept as raw text because parsing it as [`Json`] would alter it. Examples are `1E2` and
     /// integers of more than 64 bits.
@@ -211,24 +215,12 @@ pub struct Event {
     pub process: Process,
     /// The operation's name: `echo`, `generate`, `broadcast`, `read`, `start-partition`, …
     pub f: &'static str,
-    /// The operation's argument or result.
+    /// The operation's argument or result. An event of the nemesis has its content in [`History::facts`] instead.
     pub value: Value,
     /// Why the operation did not end in [`Kind::Ok`].
     pub failure: Option<Failure>,
     /// Whether the event belongs to the final phase, after the last partition healed.
     pub is_final: bool,
-}
-
-impl Event {
-    pub(super) fn is_nemesis(&self, name: &str) -> bool {
-        self.process == Process::Nemesis && self.f == name
-    }
-
-    /// Returns the event's JSON value if this is a nemesis event called `name`.
-    pub(crate) fn nemesis_json(&self, name: &str) -> Option<&serde_json::Value> {
-        let Value::Json(value) = &self.value else { return None };
-        self.is_nemesis(name).then_some(value)
-    }
 }
 
 /// An operation of a client: the indices of its two events in [`History::events`].
@@ -246,12 +238,22 @@ pub struct Operation {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct OperationId(usize);
 
-/// Every operation of a run, in order of time.
+/// A fault or a measurement, and its position in a [`History`].
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct Recorded<T> {
+    /// The index of its first event.
+    pub index: usize,
+    /// When it happened.
+    pub time: Time,
+    /// The fault or the measurement.
+    pub value: T,
+}
+
+/// Every operation, fault and measurement of a run, in order of time.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct History {
     events: Vec<Event>,
-    /// The indices of the nemesis's events. Many checks look for one of these few among all events.
-    nemesis_indices: Vec<usize>,
+    facts: Vec<Recorded<Fact>>,
     operations: Vec<Operation>,
     activity: Option<Vec<Activity>>,
     states: Vec<NodeTrack>,
@@ -332,9 +334,47 @@ impl History {
         &self.events
     }
 
-    /// The events of the nemesis, in order.
-    pub(crate) fn nemesis_events(&self) -> impl DoubleEndedIterator<Item = &Event> {
-        self.nemesis_indices.iter().map(|index| &self.events[*index])
+    /// The events as files and reports show them, with the content of each fault and measurement as JSON.
+    pub fn stored_events(&self) -> impl Iterator<Item = Cow<'_, Event>> {
+        let mut values = self.facts.iter().flat_map(|fact| fact.value.stored_values());
+        self.events.iter().map(move |event| match event.process {
+            Process::Client(_) => Cow::Borrowed(event),
+            Process::Nemesis => {
+                let json = values.next().filter(|json| !json.is_null());
+                Cow::Owned(Event { value: json.map_or(Value::None, Value::Json), ..event.clone() })
+            }
+        })
+    }
+
+    /// The time of the last event.
+    pub fn last_time(&self) -> Time {
+        self.events.last().map_or(Time::ZERO, |event| event.time)
+    }
+
+    /// The faults and measurements, in order.
+    pub fn facts(&self) -> &[Recorded<Fact>] {
+        &self.facts
+    }
+
+    /// The faults and their times, in order.
+    pub fn faults(&self) -> impl Iterator<Item = (Time, &InjectedFault)> {
+        self.facts.iter().filter_map(|fact| match &fact.value {
+            Fact::Fault(fault) => Some((fact.time, fault)),
+            Fact::Measurement(_) => None,
+        })
+    }
+
+    /// The last measurement of type `M`.
+    pub fn measured<M: Measured>(&self) -> Option<&M> {
+        Some(self.recorded()?.value)
+    }
+
+    /// The last measurement of type `M`, with its time and position.
+    pub fn recorded<M: Measured>(&self) -> Option<Recorded<&M>> {
+        self.facts.iter().rev().find_map(|Recorded { index, time, value }| {
+            let Fact::Measurement(measurement) = value else { return None };
+            Some(Recorded { index: *index, time: *time, value: M::of(measurement)? })
+        })
     }
 
     /// All client operations, in order of invocation.
@@ -356,7 +396,7 @@ impl History {
         let mut earlier = self.clone();
         if let Some(first) = self.operations.get(operation) {
             earlier.events.truncate(first.invoked);
-            earlier.nemesis_indices.retain(|index| *index < first.invoked);
+            earlier.facts.retain(|fact| fact.index < first.invoked);
             earlier.operations.truncate(operation);
         }
         earlier
@@ -405,19 +445,23 @@ impl History {
         self.end(operation, time, Kind::Info, Value::None, None);
     }
 
-    /// Records an action of the nemesis.
-    pub fn nemesis(&mut self, time: Time, f: &'static str, value: Value) {
-        self.nemesis_indices.push(self.events.len());
-        self.push(Event {
-            index: self.events.len(),
-            time,
-            kind: Kind::Info,
-            process: Process::Nemesis,
-            f,
-            value,
-            failure: None,
-            is_final: false,
-        });
+    /// Records a fault or a measurement.
+    pub fn record(&mut self, time: Time, fact: impl Into<Fact>) {
+        let fact = fact.into();
+        let first = self.events.len();
+        for index in first..first + nemesis::event_count(fact.name()) {
+            self.push(Event {
+                index,
+                time,
+                kind: Kind::Info,
+                process: Process::Nemesis,
+                f: fact.name(),
+                value: Value::None,
+                failure: None,
+                is_final: false,
+            });
+        }
+        self.facts.push(Recorded { index: first, time: self.last_time(), value: fact });
     }
 
     /// The invocation of an operation.

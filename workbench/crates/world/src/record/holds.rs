@@ -1,13 +1,10 @@
-//! Records holds in the history, and reads them back. A hold is a fault that delays the messages on one link.
+//! The holds of a run. A hold is a fault that delays the messages on one link.
 
-use serde_json::json;
-
-use crate::names::NodeNames;
-use crate::network::hold::Hold;
-use crate::record::history::{Event, History, Value};
+use crate::record::faults::InjectedFault;
+use crate::record::history::History;
 use crate::time::Time;
 
-/// The name of a hold in histories and scenarios.
+/// The name of a hold in scenarios.
 pub const HOLD: &str = "hold";
 
 /// A hold that identifies its nodes by name rather than by index.
@@ -25,27 +22,19 @@ pub struct HeldLink {
     pub sent_before: Option<Time>,
 }
 
-/// Records the start of a hold.
-pub fn record(history: &mut History, hold: &Hold, nodes: &NodeNames) {
-    let (from, to) = (&nodes[hold.from], &nodes[hold.to]);
-    let mut value = json!({"from": from, "to": to, "until": hold.until.nanos()});
-    if hold.cutoff() < hold.until {
-        value["sent-before"] = hold.cutoff().nanos().into();
-    }
-    history.nemesis(hold.at, HOLD, Value::Json(value));
-}
-
 /// The holds of a run, ordered by start time.
 pub fn held_links(history: &History) -> Vec<HeldLink> {
-    history.nemesis_events().filter_map(parse).collect()
-}
-
-fn parse(event: &Event) -> Option<HeldLink> {
-    let value = event.nemesis_json(HOLD)?;
-    let name = |key: &str| value[key].as_str().map(str::to_owned);
-    let time = |key: &str| value[key].as_i64().map(Time::from_nanos);
-    let (until, sent_before) = (time("until")?, time("sent-before"));
-    Some(HeldLink { at: event.time, until, from: name("from")?, to: name("to")?, sent_before })
+    let holds = history.faults().filter_map(|(at, fault)| {
+        let InjectedFault::Hold { from, to, until, sent_before } = fault else { return None };
+        Some(HeldLink {
+            at,
+            until: *until,
+            from: from.clone(),
+            to: to.clone(),
+            sent_before: *sent_before,
+        })
+    });
+    holds.collect()
 }
 
 /// Describes each hold: `0.000 s to 2.000 s: n1's messages to n0`.
@@ -76,8 +65,9 @@ mod tests {
     fn the_summary_of_a_hold_says_which_messages_it_held() {
         let [at, cutoff, until] =
             [1, 2, 3].map(|seconds| Time::from_nanos(seconds * 1_000_000_000));
-        let (mut history, hold) = (History::default(), Hold::new((1, 0), at, until));
-        record(&mut history, &hold.only_sent_before(cutoff), &NodeNames::numbered(2));
+        let mut history = History::new();
+        let (from, to) = ("n1".to_owned(), "n0".to_owned());
+        history.record(at, InjectedFault::Hold { from, to, until, sent_before: Some(cutoff) });
         assert_eq!(
             describe(&history),
             ["1.000 s to 3.000 s: n1's messages to n0, if sent before 2.000 s"]

@@ -3,14 +3,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::steady_state::Measurement;
 use crate::service::Services;
 use crate::text::cut;
 
 const MAX_KEY_CHARS: usize = 60;
 
 /// The key to which the most bytes were written. Only successful writes before the run's final phase are counted.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct HottestKey {
     pub(crate) service: String,
@@ -46,8 +45,4 @@ impl HottestKey {
     pub(crate) fn percent(&self) -> u64 {
         self.bytes.saturating_mul(100).div_ceil(self.all_bytes.max(1))
     }
-}
-
-impl Measurement for HottestKey {
-    const NAME: &'static str = "hottest-key";
 }

@@ -2,6 +2,7 @@
 
 use crate::edn::Edn;
 use crate::error_code::ErrorCode;
+use crate::record::faults::START_PARTITION;
 use crate::record::history::{Event, Failure, Process, Value};
 
 /// An event as Jepsen writes it, with its value in EDN.
@@ -37,7 +38,7 @@ pub fn value(event: &Event) -> Edn {
             Edn::Map(nodes) => {
                 Edn::Map(nodes.into_iter().map(|(node, state)| (node, word(state))).collect())
             }
-            Edn::Vector(items) if event.f == "start-partition" => {
+            Edn::Vector(items) if event.f == START_PARTITION => {
                 Edn::Vector(items.into_iter().map(|item| sets(word(item))).collect())
             }
             other => word(other),

@@ -1,48 +1,18 @@
-//! Records the changes of a cluster's members in the history, and reads them back.
+//! The changes of a cluster's members during a run.
 
-use std::collections::BTreeMap;
-
-use serde::{Deserialize, Serialize};
-
-use crate::record::history::{History, Value};
+use crate::record::faults::{InjectedFault, MembershipEvent};
+use crate::record::history::History;
 use crate::text::joined;
 use crate::time::Time;
 
 /// The name of a reconfiguration in scenarios, and the type of its request.
 pub const RECONFIGURE: &str = "reconfigure";
 
-/// The name of a [`MembershipEvent`] in histories.
-pub const MEMBERSHIP: &str = "membership";
-
-/// Something that happened to the set of members. Nodes are identified by name.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "event", rename_all = "kebab-case")]
-#[expect(missing_docs, reason = "the variants explain their fields")]
-pub enum MembershipEvent {
-    /// The run starts with these members.
-    Initial { members: Vec<String> },
-    /// The workbench starts asking the cluster to change to these members.
-    Requested { version: u64, members: Vec<String> },
-    /// `node` acknowledges the latest request.
-    Acknowledged { version: u64, node: String, removed: Vec<String> },
-    /// The latest request is still unacknowledged, although the faults have ended. `since` is the time when they ended.
-    /// The workbench kept retrying after that time. `outcomes` holds the number of retries that ended in each way.
-    Stalled { since: Time, outcomes: BTreeMap<String, u64> },
-}
-
-impl MembershipEvent {
-    /// Adds the event to `history`.
-    pub fn record(&self, history: &mut History, time: Time) {
-        let value = serde_json::to_value(self).expect("names and numbers");
-        history.nemesis(time, MEMBERSHIP, Value::Json(value));
-    }
-}
-
 /// The membership events of a run, in order. Empty if the run has fixed members.
 pub fn membership_events(history: &History) -> Vec<(Time, MembershipEvent)> {
-    let events = history.nemesis_events().filter_map(|event| {
-        let value = event.nemesis_json(MEMBERSHIP)?;
-        Some((event.time, MembershipEvent::deserialize(value).ok()?))
+    let events = history.faults().filter_map(|(time, fault)| match fault {
+        InjectedFault::Membership(event) => Some((time, event.clone())),
+        _ => None,
     });
     events.collect()
 }

@@ -1,14 +1,12 @@
 //! The record of a run: its operations, messages and faults, and what each node logged, stored and reported.
 
-pub mod absences;
 pub mod activity;
-pub mod bytes;
 pub mod claims;
 pub mod classification;
 pub mod clocks;
 pub mod closed_client;
 pub mod description;
-pub mod final_reader;
+pub mod faults;
 pub mod history;
 pub mod holds;
 pub mod hottest_key;
@@ -18,8 +16,10 @@ pub mod journal;
 pub mod judgement;
 pub mod liveness;
 pub mod load;
+pub mod measurements;
 pub mod membership;
 pub mod message;
+pub mod nemesis;
 pub mod outages;
 pub mod partitions;
 pub mod propagation;
@@ -27,8 +27,10 @@ pub mod queues;
 mod receipts;
 pub mod recording;
 pub mod serving;
+pub mod serving_probes;
 pub mod shown;
 pub mod states;
 pub mod steady_state;
 pub mod value_set;
 pub mod values_in;
+mod verb;

@@ -1,104 +1,28 @@
-//! Outages: periods during which a node was down or paused. They are recorded in the history.
+//! Outages: periods during which a node was down, paused or destroyed.
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value as Json;
 
 use crate::compact::IndexMap;
-use crate::record::history::{History, Value};
+use crate::record::faults::InjectedFault;
+use crate::record::history::History;
+use crate::record::nemesis::DESTROYED_DISK;
+pub use crate::record::verb::{OutageKind, Verb};
 use crate::text::{distinct_names, joined};
 use crate::time::Time;
 
-/// The value of `Outage::disk` for a destroyed node. A node is destroyed after a reconfiguration removes it.
-pub const DESTROYED: &str = "was destroyed";
-
-/// What the nemesis (the fault injector) can do to a node.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Verb {
-    /// Kills a running or paused node. The node loses its memory.
-    Kill,
-    /// Restarts a node that was killed.
-    Start,
-    /// Pauses a running node.
-    Pause,
-    /// Resumes a paused node.
-    Resume,
-}
-
-impl Verb {
-    /// All verbs.
-    pub const ALL: [Verb; 4] = [Verb::Kill, Verb::Start, Verb::Pause, Verb::Resume];
-
-    /// The verb's name in histories and scenarios.
-    pub fn name(self) -> &'static str {
-        match self {
-            Verb::Kill => "kill",
-            Verb::Start => "start",
-            Verb::Pause => "pause",
-            Verb::Resume => "resume",
-        }
-    }
-
-    /// The past participle, such as `killed`.
-    pub fn done(self) -> &'static str {
-        match self {
-            Verb::Kill => "killed",
-            Verb::Start => "restarted",
-            Verb::Pause => "paused",
-            Verb::Resume => "resumed",
-        }
-    }
-
-    /// The kind of outage that the verb starts, if any.
-    pub fn begins(self) -> Option<OutageKind> {
-        match self {
-            Verb::Kill => Some(OutageKind::Killed),
-            Verb::Pause => Some(OutageKind::Paused),
-            Verb::Start | Verb::Resume => None,
-        }
-    }
-}
-
-/// Why a node was unavailable.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum OutageKind {
-    /// It was killed.
-    Killed,
-    /// It was paused.
-    Paused,
-}
-
-impl OutageKind {
-    /// The verbs that start and end such an outage.
-    pub(crate) fn verbs(self) -> [Verb; 2] {
-        match self {
-            OutageKind::Killed => [Verb::Kill, Verb::Start],
-            OutageKind::Paused => [Verb::Pause, Verb::Resume],
-        }
-    }
-
-    /// The node's state during the outage: `down` or `paused`.
-    pub fn state(self) -> &'static str {
-        match self {
-            OutageKind::Killed => "down",
-            OutageKind::Paused => "paused",
-        }
-    }
-}
-
-/// A period during which a node was down or paused.
+/// A period during which a node was down, paused or destroyed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "StoredOutage", into = "StoredOutage")]
 pub struct Outage {
     /// The node's name.
     pub node: String,
-    /// Whether the node was killed or paused.
+    /// Whether the node was killed, paused or destroyed.
     pub kind: OutageKind,
     /// When it began.
     pub from: Time,
-    /// When the node was restarted, resumed, or killed while paused. `None` if the run ended first.
+    /// When the node was restarted or resumed, or lost its memory while paused. `None` if that never happened.
     pub until: Option<Time>,
     /// What a simulated kill did to the disk, if anything: `lost a write that was not synced`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disk: Option<String>,
 }
 
@@ -108,98 +32,131 @@ impl Outage {
         self.from <= to && self.until.is_none_or(|until| until >= from)
     }
 
-    /// Whether the node was destroyed, so that it never returns.
-    pub fn is_destruction(&self) -> bool {
-        self.disk.as_deref() == Some(DESTROYED)
+    /// When the cluster could stop waiting for the node, because it returned or was destroyed. So a destruction ends at
+    /// the moment when it starts. `all` holds the outages of the run.
+    pub fn awaited_until(&self, all: &[Outage]) -> Option<Time> {
+        self.until.or_else(|| {
+            let mut destructions = all.iter().filter(|other| other.kind == OutageKind::Destroyed);
+            Some(destructions.find(|destruction| destruction.node == self.node)?.from)
+        })
     }
 
-    /// The node's state during the outage: `down`, `paused` or `destroyed`.
-    pub fn state(&self) -> &'static str {
-        if self.is_destruction() { "destroyed" } else { self.kind.state() }
+    /// Whether the other nodes may have waited for the node at some time between `from` and `to`.
+    pub fn is_awaited(&self, all: &[Outage], from: Time, to: Time) -> bool {
+        self.from <= to && self.awaited_until(all).is_none_or(|until| until >= from)
     }
 
     /// Describes the outage: `n1 was killed at 3.100 s and restarted at 5.000 s`.
     pub fn in_words(&self) -> String {
         let Outage { node, kind, from, until, disk } = self;
-        if self.is_destruction() {
-            return format!("{node} and its disk were destroyed at {from}");
-        }
         let words = match (kind, until) {
             (OutageKind::Killed, Some(until)) => {
-                format!("killed at {from} and restarted at {until}")
+                format!("was killed at {from} and restarted at {until}")
             }
-            (OutageKind::Killed, None) => format!("killed at {from}"),
-            (OutageKind::Paused, Some(until)) => format!("paused from {from} to {until}"),
-            (OutageKind::Paused, None) => format!("paused from {from} to the end of the run"),
+            (OutageKind::Killed, None) => format!("was killed at {from}"),
+            (OutageKind::Paused, Some(until)) => format!("was paused from {from} to {until}"),
+            (OutageKind::Paused, None) => format!("was paused from {from} to the end of the run"),
+            (OutageKind::Destroyed, _) => format!("and its disk were destroyed at {from}"),
         };
         let disk = disk.as_ref().map(|damage| format!("; its disk {damage}"));
-        format!("{node} was {words}{}", disk.unwrap_or_default())
+        format!("{node} {words}{}", disk.unwrap_or_default())
     }
 }
 
-/// Records a node fault as two events, as Jepsen does. The first event lists the targeted nodes (`meant`). The second
-/// lists the nodes that were actually affected (`hit`), with any damage to their disks.
-pub fn record(
-    history: &mut History,
-    time: Time,
-    verb: Verb,
-    meant: Json,
-    hit: &[(&str, Option<&str>)],
-) {
-    let result = |&(node, damage): &(&str, Option<&str>)| match damage {
-        None => (node.to_owned(), Json::from(verb.done())),
-        Some(damage) => (node.to_owned(), Json::from([verb.done(), damage])),
-    };
-    history.nemesis(time, verb.name(), Value::Json(meant));
-    history.nemesis(time, verb.name(), Value::Json(hit.iter().map(result).collect()));
+/// An [`Outage`] in a file. As in the history's files, a destruction is written as a kill that destroys the disk.
+#[derive(Serialize, Deserialize)]
+struct StoredOutage {
+    node: String,
+    kind: StoredOutageKind,
+    from: Time,
+    until: Option<Time>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    disk: Option<String>,
 }
 
-/// The outages of a run, in the order in which they began. They include destructions, as kills that never end. That
-/// suits reports, but checks must use `absences` instead.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum StoredOutageKind {
+    Killed,
+    Paused,
+}
+
+impl From<Outage> for StoredOutage {
+    fn from(Outage { node, kind, from, until, disk }: Outage) -> StoredOutage {
+        let (kind, disk) = match kind {
+            OutageKind::Killed => (StoredOutageKind::Killed, disk),
+            OutageKind::Paused => (StoredOutageKind::Paused, disk),
+            OutageKind::Destroyed => (StoredOutageKind::Killed, Some(DESTROYED_DISK.to_owned())),
+        };
+        StoredOutage { node, kind, from, until, disk }
+    }
+}
+
+impl From<StoredOutage> for Outage {
+    fn from(StoredOutage { node, kind, from, until, disk }: StoredOutage) -> Outage {
+        let (kind, disk) = match (kind, disk.as_deref()) {
+            (StoredOutageKind::Killed, Some(DESTROYED_DISK)) => (OutageKind::Destroyed, None),
+            (StoredOutageKind::Killed, _) => (OutageKind::Killed, disk),
+            (StoredOutageKind::Paused, _) => (OutageKind::Paused, disk),
+        };
+        Outage { node, kind, from, until, disk }
+    }
+}
+
+/// The outages of a run, in the order in which they began.
 pub fn outages(history: &History) -> Vec<Outage> {
     let mut outages: Vec<Outage> = vec![];
     let mut open: IndexMap<&str, usize> = IndexMap::default();
-    for event in history.nemesis_events() {
-        let verb = Verb::ALL.into_iter().find(|verb| verb.name() == event.f);
-        let (Some(verb), Value::Json(Json::Object(hit))) = (verb, &event.value) else { continue };
-        for (node, result) in hit {
-            let disk = result[1].as_str();
-            // Destroying a node that is already down doesn't end its outage, because the node never restarts.
-            if let Some(ended) = open.swap_remove(node.as_str())
-                && (disk != Some(DESTROYED) || outages[ended].kind == OutageKind::Paused)
-            {
-                outages[ended].until = Some(event.time);
+    let start = |node: &str, kind, from, disk| Outage {
+        node: node.to_owned(),
+        kind,
+        from,
+        until: None,
+        disk,
+    };
+    for (time, fault) in history.faults() {
+        if let InjectedFault::Nodes { verb, hit, .. } = fault {
+            for (node, damage) in hit {
+                if let Some(ended) = open.swap_remove(node.as_str()) {
+                    outages[ended].until = Some(time);
+                }
+                if let Some(kind) = verb.begins() {
+                    open.insert(node, outages.len());
+                    outages.push(start(node, kind, time, damage.clone()));
+                }
             }
-            if let Some(kind) = verb.begins() {
-                open.insert(node, outages.len());
-                outages.push(Outage {
-                    node: node.clone(),
-                    kind,
-                    from: event.time,
-                    until: None,
-                    disk: disk.map(str::to_owned),
-                });
+        } else if let InjectedFault::Destruction { nodes } = fault {
+            let mut by_name: Vec<&String> = nodes.iter().collect();
+            by_name.sort();
+            for node in by_name {
+                // A node that is already down never restarts, so only a pause ends here.
+                if let Some(ended) = open.swap_remove(node.as_str())
+                    && outages[ended].kind == OutageKind::Paused
+                {
+                    outages[ended].until = Some(time);
+                }
+                outages.push(start(node, OutageKind::Destroyed, time, None));
             }
         }
     }
     outages
 }
 
-/// The first kill of `node` between `from` and `to`, inclusive.
+/// The first kill or destruction of `node` between `from` and `to`, inclusive.
 pub fn kill_between<'a>(
     outages: &'a [Outage],
     node: &str,
     from: Time,
     to: Time,
 ) -> Option<&'a Outage> {
-    let mut kills = outages.iter().filter(|outage| outage.kind == OutageKind::Killed);
+    let mut kills = outages.iter().filter(|outage| outage.kind.loses_memory());
     kills.find(|kill| kill.node == node && (from..=to).contains(&kill.from))
 }
 
 /// Groups consecutive outages in the list that have the same kind, start and end. Yields the first outage of each
 /// group, and the names of the group's nodes: `n0 and n2`.
 pub fn grouped(outages: &[Outage]) -> impl Iterator<Item = (&Outage, String)> {
-    let span = |outage: &Outage| (outage.state(), outage.from, outage.until);
+    let span = |outage: &Outage| (outage.kind, outage.from, outage.until);
     let groups = outages.chunk_by(move |one, other| span(one) == span(other));
     groups.map(|group| {
         let nodes = distinct_names(group.iter().map(|outage| outage.node.as_str()));
@@ -210,10 +167,12 @@ pub fn grouped(outages: &[Outage]) -> impl Iterator<Item = (&Outage, String)> {
 /// Describes the start and the end of each outage, in time order: `n0 and n2 are killed`.
 pub fn changes(outages: &[Outage]) -> Vec<(Time, String)> {
     let mut changes: Vec<(Time, &str, &str)> = vec![];
-    for outage @ Outage { node, kind, from, until, .. } in outages {
-        let [begin, end] = kind.verbs();
-        let done = if outage.is_destruction() { outage.state() } else { begin.done() };
-        changes.push((*from, done, node));
+    for Outage { node, kind, from, until, .. } in outages {
+        let Some([begin, end]) = kind.verbs() else {
+            changes.push((*from, kind.state(), node));
+            continue;
+        };
+        changes.push((*from, begin.done(), node));
         let is_back =
             |at: &Time| end == Verb::Start || kill_between(outages, node, *at, *at).is_none();
         changes.extend(until.filter(is_back).map(|until| (until, end.done(), node.as_str())));

@@ -3,11 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::journal::Fate;
-use super::steady_state::Measurement;
 use crate::time::Time;
 
 /// The nodes' queues at the end of the recovery.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Queues {
     /// How many messages each node handles per second.
@@ -19,7 +18,7 @@ pub struct Queues {
 }
 
 /// One node's queue.
-#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct QueueState {
     /// How many messages are waiting.
@@ -70,8 +69,4 @@ impl Queues {
     pub fn new(capacity: u32, healed: Time, queues: Vec<QueueState>) -> Queues {
         Queues { capacity, healed, queues }
     }
-}
-
-impl Measurement for Queues {
-    const NAME: &'static str = "queues";
 }

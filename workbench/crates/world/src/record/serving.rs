@@ -3,15 +3,9 @@
 //! The history holds the record only if the run had something to prove: it sent probes, a reply was late, or a final
 //! request failed. It also holds it if the liveness check needs [`ServingRecord::requires_successes`].
 
-use std::borrow::Cow;
-use std::io::{self, BufRead};
-
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
-use crate::record::history::History;
-use crate::record::journal::JournalLine;
-use crate::record::steady_state::Measurement;
 use crate::time::Time;
 
 /// Who must serve clients once the faults have ended.
@@ -28,7 +22,7 @@ pub enum MustServe {
 }
 
 /// What a run required after its faults, and what its probes found.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct ServingRecord {
     /// Who had to serve.
@@ -47,10 +41,10 @@ pub struct ServingRecord {
 }
 
 /// The outcome of the requests that tested whether the nodes serve.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct ServingProbes {
-    /// The index of the first probe in [`History::operations`].
+    /// The index of the first probe in [`History::operations`](super::history::History::operations).
     pub first: usize,
     /// The ID of the first probe's message. Older runs didn't record it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -79,57 +73,11 @@ impl ServingRecord {
     }
 }
 
-impl Measurement for ServingRecord {
-    const NAME: &'static str = "serving-check";
-}
-
 /// The planned operations that were never sent, because all clients were still waiting for replies.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Unsent {
     /// How many there are.
     pub count: usize,
     /// When the main phase ended.
     pub until: Time,
-}
-
-impl Measurement for Unsent {
-    const NAME: &'static str = "unsent-operations";
-}
-
-/// The index in [`History::operations`] of the serving check's first probe. All later operations are probes too.
-pub fn first_probe(history: &History) -> Option<usize> {
-    Some(ServingRecord::find(history)?.1.probes?.first)
-}
-
-/// Whether the history has probes that the workload's checker must judge, once it has accepted the rest.
-pub fn has_judged_probes(history: &History) -> bool {
-    ServingRecord::find(history)
-        .and_then(|(_, record)| record.probes)
-        .is_some_and(|probes| probes.are_judged)
-}
-
-/// The history as it was before the probes. The workload's checker judges it first, so probes can't improve its verdict.
-pub fn without_probes(history: &History) -> Cow<'_, History> {
-    first_probe(history).map_or(Cow::Borrowed(history), |first| Cow::Owned(history.before(first)))
-}
-
-/// How many bytes of the journal go with [`without_probes`]. A probe's writes would confuse an explanation.
-pub fn journal_length_before_probes(
-    history: &History,
-    mut journal: impl BufRead,
-) -> io::Result<u64> {
-    let probes = ServingRecord::find(history).and_then(|(_, record)| record.probes);
-    let Some(first) = probes.and_then(|probes| probes.first_message) else {
-        return Ok(u64::MAX);
-    };
-
-    let is_probe =
-        |line: &[u8]| serde_json::from_slice(line).is_ok_and(|line: JournalLine| line.id >= first);
-    let mut length = 0;
-    let mut line = vec![];
-    while journal.read_until(b'\n', &mut line)? > 0 && !is_probe(&line) {
-        length += line.len() as u64;
-        line.clear();
-    }
-    Ok(length)
 }

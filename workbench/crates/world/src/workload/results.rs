@@ -34,8 +34,9 @@ use crate::record::invalid_output::InvalidOutput;
 use crate::record::journal::TrafficByKind;
 use crate::record::liveness::liveness_start;
 use crate::record::outages::outages;
-use crate::record::serving::{has_judged_probes, journal_length_before_probes, without_probes};
-use crate::record::steady_state::Measurement;
+use crate::record::serving_probes::{
+    has_judged_probes, journal_length_before_probes, without_probes,
+};
 
 /// The record of a run, as input for the checks.
 #[derive(Debug, Clone, Copy)]
@@ -546,9 +547,9 @@ impl Results {
     ) -> io::Result<Vec<Box<dyn Reason>>> {
         let mut reasons: Vec<Box<dyn Reason>> = vec![];
         if self.missed_target(targets::HOT_KEY).is_some()
-            && let Some((_, hottest)) = HottestKey::find(history)
+            && let Some(hottest) = history.measured::<HottestKey>()
         {
-            reasons.push(Box::new(hottest));
+            reasons.push(Box::new(hottest.clone()));
         }
         if let Some(target) = self.missed_target(targets::BYTES) {
             journal.rewind()?;

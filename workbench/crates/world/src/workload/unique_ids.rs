@@ -35,7 +35,7 @@ use crate::json::fields::Fields;
 use crate::json::value::{JsonKey, JsonValue};
 use crate::names::NodeNames;
 use crate::record::history::{Event, History, Kind, Process, Value};
-use crate::record::outages::{Outage, OutageKind, outages};
+use crate::record::outages::{Outage, outages};
 use crate::record::partitions::PartitionRecord;
 use crate::text::{ID, counted, cut, listed, prefix};
 use crate::time::Time;
@@ -324,7 +324,7 @@ fn explain(
         let outage = before.replace(at).and_then(|before| {
             let of_node = outages.iter().filter(|outage| outage.node == nodes[node]);
             let between = of_node.filter(|outage| outage.meets(before, at) && outage.from < at);
-            between.max_by_key(|outage| outage.kind == OutageKind::Killed).cloned()
+            between.max_by_key(|outage| outage.kind.loses_memory()).cloned()
         });
         let began_again = outage.as_ref().and_then(|outage| began_again(&by_node[node], outage));
         Some(Issued { at, node: nodes[node].to_owned(), process, outage, began_again })
@@ -341,7 +341,7 @@ fn explain(
 fn began_again(given: &[&Event], outage: &Outage) -> Option<String> {
     let (before, after) = given.split_at(given.partition_point(|event| event.time <= outage.from));
     let first = &before.first()?.value;
-    (outage.kind == OutageKind::Killed && *first == after.first()?.value).then(|| first.to_string())
+    (outage.kind.loses_memory() && *first == after.first()?.value).then(|| first.to_string())
 }
 
 impl Reason for DuplicatedId {

@@ -116,7 +116,8 @@ struct TracePartition<'a> {
 #[derive(Serialize)]
 struct TraceOutage {
     node: usize,
-    kind: OutageKind,
+    /// `killed` or `paused`. The player shows a destroyed node as down.
+    kind: &'static str,
     from: i64,
     until: Option<i64>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -286,10 +287,10 @@ impl TraceOutage {
         let (from, until) = (units(outage.from), outage.until.map(units));
         Some(TraceOutage {
             node: nodes.place(&outage.node)?,
-            kind: outage.kind,
+            kind: if outage.kind.loses_memory() { "killed" } else { "paused" },
             from,
             until,
-            destroyed: outage.is_destruction(),
+            destroyed: outage.kind == OutageKind::Destroyed,
         })
     }
 }

@@ -2,7 +2,7 @@
 
 use world::membership::{Membership, Standing};
 use world::names::NodeNames;
-use world::record::membership::MembershipEvent;
+use world::record::faults::MembershipEvent;
 use world::time::Time;
 
 use super::units::units;

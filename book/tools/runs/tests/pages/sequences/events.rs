@@ -51,7 +51,7 @@ pub fn events(mut run: MessageWindow, window: &Range<i64>) -> Vec<(Time, Event)>
     }
     for outage in &run.info.outages {
         let [start, end] = match outage.kind {
-            OutageKind::Killed => ["killed", "restarted"],
+            OutageKind::Killed | OutageKind::Destroyed => ["killed", "restarted"],
             OutageKind::Paused => ["paused", "resumed"],
         }
         .map(|text| Event::Fault { node: outage.node.clone(), text });

@@ -20,7 +20,6 @@ use tokio::time::Instant;
 use world::network::Envelope;
 use world::record::journal::Fate;
 use world::record::queues::{QueueState, Queues};
-use world::record::steady_state::Measurement;
 use world::time::Time;
 
 use super::{EventLoop, Scheduled};
@@ -127,6 +126,6 @@ impl EventLoop<'_> {
     pub fn record_queues(&mut self, healed: Time) {
         let Some(capacity) = self.plan.capacity else { return };
         let (queues, now) = (self.queues.iter().map(|queue| queue.state).collect(), self.now());
-        Queues::new(capacity, healed, queues).record(&mut self.history, now);
+        self.history.record(now, Queues::new(capacity, healed, queues));
     }
 }

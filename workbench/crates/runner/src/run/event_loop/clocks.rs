@@ -1,6 +1,7 @@
 //! Clock faults: sets the wall clocks of simulated nodes.
 
-use world::record::clocks::{record, record_unread};
+use world::record::faults::InjectedFault;
+use world::record::measurements::ClockReads;
 use world::time::Time;
 
 use super::{EventLoop, Scheduled};
@@ -17,7 +18,7 @@ impl EventLoop<'_> {
     /// the report doesn't blame a failure on the clock faults.
     pub(super) fn record_unread_clocks(&mut self) {
         if system::with(|system| system.clocks.borrow().are_errors_unread()) == Some(true) {
-            record_unread(&mut self.history);
+            self.history.record(self.history.last_time(), ClockReads::Never);
         }
     }
 
@@ -25,7 +26,9 @@ impl EventLoop<'_> {
     pub fn set_clocks(&mut self, time: Time) {
         while let Some(step) = self.plan.take_clock_step(time) {
             system::with(|system| system.clocks.borrow_mut().set_error(step.node, step.error));
-            record(&mut self.history, step.at, &self.settings.nodes[step.node], step.error);
+            let node = self.settings.nodes[step.node].to_owned();
+            let (offset, drift) = (step.error.offset(), step.error.drift());
+            self.history.record(step.at, InjectedFault::Clock { node, offset, drift });
         }
     }
 }

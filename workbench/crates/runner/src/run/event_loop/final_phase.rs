@@ -2,7 +2,7 @@
 //! last read, in order. When all workers have finished, the workload may ask for another round.
 
 use rand::rngs::StdRng;
-use world::record::final_reader;
+use world::record::measurements::FinalReader;
 use world::workload::{FinalOperations, Request};
 
 use super::{EventLoop, Scheduled};
@@ -33,7 +33,7 @@ impl EventLoop<'_> {
             // Keep only the workers of node 0. Worker i talks to node i modulo the number of nodes.
             order.retain(|worker| worker.is_multiple_of(nodes.count()));
             let reader = &nodes[self.contact_for(0)];
-            final_reader::record(&mut self.history, now, reader);
+            self.history.record(now, FinalReader(reader.to_owned()));
         }
         order.iter().for_each(|worker| self.follow_members(*worker));
         self.final_phase = Some(FinalPhase { operations, rng, order, unfinished: 0 });

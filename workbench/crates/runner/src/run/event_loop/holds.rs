@@ -1,6 +1,6 @@
 //! Holds: faults in which the network holds back a link's messages until a given time.
 
-use world::record::holds::record;
+use world::record::faults::InjectedFault;
 use world::time::Time;
 
 use super::{EventLoop, Scheduled};
@@ -16,7 +16,13 @@ impl EventLoop<'_> {
         while let Some(hold) = self.plan.take_hold(time) {
             let (cutoff, release) = (self.instant(hold.cutoff()), self.instant(hold.until));
             self.network.hold(hold.from, hold.to, cutoff, release);
-            record(&mut self.history, &hold, &self.settings.nodes);
+            let fault = InjectedFault::Hold {
+                from: self.settings.nodes[hold.from].to_owned(),
+                to: self.settings.nodes[hold.to].to_owned(),
+                until: hold.until,
+                sent_before: Some(hold.cutoff()).filter(|cutoff| *cutoff < hold.until),
+            };
+            self.history.record(hold.at, fault);
         }
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use world::error::Error;
 use world::membership::Standing;
 use world::plan::nemesis::NemesisAction;
-use world::record::liveness::{record, record_one_node};
+use world::record::measurements::LivenessDemand;
 use world::time::Time;
 
 use super::{EventLoop, Scheduled};
@@ -36,13 +36,13 @@ impl EventLoop<'_> {
         let partition = check.partition(self.partitions.len(), nodes);
         self.act(start, partition.map_or(NemesisAction::Stop, NemesisAction::Start));
         self.end_outages(start);
-        let majority: Vec<&str> = check.majority().iter().map(|&node| &nodes[node]).collect();
-        let all: Vec<&str> = nodes.iter().collect();
-        let (history, limit) = (&mut self.history, check.limit());
-        match check.solo() {
-            Some(node) => record_one_node(history, start, &all, &nodes[node], limit),
-            None => record(history, start, &majority, limit),
-        }
+        let majority = match check.solo() {
+            Some(_) => nodes.iter().map(str::to_owned).collect(),
+            None => self.names(check.majority()),
+        };
+        let node = check.solo().map(|node| nodes[node].to_owned());
+        let seconds = check.limit().as_secs_f64();
+        self.history.record(start, LivenessDemand { majority, seconds, node });
         for probe in check.probes(start, self.session.as_ref(), &self.history) {
             self.queue.add(self.instant(probe.time), Scheduled::Operation(probe));
         }

@@ -3,12 +3,13 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use serde_json::Value as Json;
 use tokio::time::Instant;
+use world::compact::CollectCompact;
 use world::network::Envelope;
 use world::plan::node_faults::NodeFault;
+use world::record::faults::InjectedFault;
 use world::record::journal::Fate;
-use world::record::outages::{DESTROYED, OutageKind, Verb, record};
+use world::record::outages::{OutageKind, Verb};
 use world::time::Time;
 
 use super::phases::SET_UP_LIMIT;
@@ -26,9 +27,8 @@ const CATCH_UP: usize = 100;
 /// The event loop's record of a node's faults and restarts.
 #[derive(Debug, Clone, Default)]
 pub(super) struct NodeState {
-    /// Whether the node is down or paused.
+    /// Whether the node is down, paused or destroyed.
     pub outage: Option<OutageKind>,
-    is_destroyed: bool,
     /// When `init` is due, if the node has been restarted and is still waiting for it.
     pub init_due: Option<Instant>,
     /// The client that sent `init` after the latest restart.
@@ -68,7 +68,7 @@ impl EventLoop<'_> {
     pub fn end_outages(&mut self, time: Time) {
         for (kind, verb) in [(OutageKind::Paused, Verb::Resume), (OutageKind::Killed, Verb::Start)]
         {
-            if self.nodes.iter().any(|node| node.outage == Some(kind) && !node.is_destroyed) {
+            if self.nodes.iter().any(|node| node.outage == Some(kind)) {
                 self.inject(time, NodeFault { verb, nodes: (0..self.nodes.len()).collect() });
             }
         }
@@ -84,30 +84,25 @@ impl EventLoop<'_> {
         if nodes.is_empty() {
             return;
         }
-        let is_running = |node: &usize| self.nodes[*node].outage != Some(OutageKind::Killed);
+        let is_running =
+            |node: &usize| !self.nodes[*node].outage.is_some_and(OutageKind::loses_memory);
         let running: Vec<usize> = nodes.iter().copied().filter(is_running).collect();
         running.iter().for_each(|&node| self.forget(node));
         if !running.is_empty() {
             self.apply(Verb::Kill, &running);
         }
-        let (names, now) = (&self.settings.nodes, self.now());
-        let hit: Vec<_> = nodes.iter().map(|&node| (&names[node], Some(DESTROYED))).collect();
-        let meant = Json::from(self.names(nodes));
-        record(&mut self.history, now, Verb::Kill, meant, &hit);
+        self.history.record(self.now(), InjectedFault::Destruction { nodes: self.names(nodes) });
         for &node in nodes {
             self.cluster.delete_disk(node);
-            (self.nodes[node].outage, self.nodes[node].is_destroyed) =
-                (Some(OutageKind::Killed), true);
+            self.nodes[node].outage = Some(OutageKind::Destroyed);
         }
         self.show_outages();
     }
 
     fn inject(&mut self, time: Time, NodeFault { verb, nodes }: NodeFault) {
-        let names = &self.settings.nodes;
         let mut hit = vec![];
         for &node in &nodes {
             match (verb, self.nodes[node].outage) {
-                _ if self.nodes[node].is_destroyed => continue,
                 (Verb::Kill, None | Some(OutageKind::Paused)) => self.forget(node),
                 (Verb::Start, Some(OutageKind::Killed)) => self.schedule_init(node, time),
                 (Verb::Pause, None) => {}
@@ -121,18 +116,20 @@ impl EventLoop<'_> {
             hit.push(node);
         }
         let damage = self.apply(verb, &hit);
-        let hit: Vec<_> = hit.iter().map(|&node| &names[node]).zip(damage).collect();
-        let meant = match nodes.len() == names.count() {
-            true => Json::from("all"),
-            false => nodes.iter().map(|node| &names[*node]).collect(),
-        };
-        record(&mut self.history, time, verb, meant, &hit);
+        let damage = damage.into_iter().map(|damage| damage.map(str::to_owned));
+        let hit = self.names(&hit).into_iter().zip(damage).collect_compact();
+        let targets = (nodes.len() != self.nodes.len()).then(|| self.names(&nodes));
+        self.history.record(time, InjectedFault::Nodes { verb, targets, hit });
         self.show_outages();
     }
 
     fn show_outages(&mut self) {
-        let states =
-            self.settings.nodes.iter().zip(&self.nodes).filter(|(_, node)| !node.is_destroyed);
+        let states = self
+            .settings
+            .nodes
+            .iter()
+            .zip(&self.nodes)
+            .filter(|(_, node)| node.outage != Some(OutageKind::Destroyed));
         let out =
             states.filter_map(|(name, node)| Some(format!("{name} {}", node.outage?.state())));
         self.status.outages = out.collect();

@@ -1,8 +1,7 @@
 //! Starts and heals network partitions, as planned by the nemesis (Jepsen's term for the fault injector).
 
-use serde_json::json;
 use world::plan::nemesis::NemesisAction;
-use world::record::history::Value;
+use world::record::faults::InjectedFault;
 use world::record::partitions::PartitionSpan;
 use world::time::Time;
 
@@ -15,10 +14,9 @@ impl EventLoop<'_> {
         match act {
             NemesisAction::Start(partition) => {
                 self.heal(time);
-                let shape = Value::Json(partition.shape.name().into());
-                self.history.nemesis(time, "start-partition", shape);
-                let isolated = json!(["isolated", partition.blocked_by_name()]);
-                self.history.nemesis(time, "start-partition", Value::Json(isolated));
+                let shape = partition.shape.name().to_owned();
+                let blocked = partition.blocked_by_name();
+                self.history.record(time, InjectedFault::Partition { shape, blocked });
                 self.status.partition = Some(partition.to_string());
                 self.partitions.push(PartitionSpan {
                     partition: partition.clone(),
@@ -28,9 +26,7 @@ impl EventLoop<'_> {
                 self.network.cut(partition);
             }
             NemesisAction::Stop => {
-                self.history.nemesis(time, "stop-partition", Value::None);
-                let healed = Value::Json("network-healed".into());
-                self.history.nemesis(time, "stop-partition", healed);
+                self.history.record(time, InjectedFault::Heal);
                 self.status.partition = None;
                 self.heal(time);
             }

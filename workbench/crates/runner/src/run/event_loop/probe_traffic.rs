@@ -1,8 +1,6 @@
 //! Measures the traffic between servers while checks send probes, so that the targets can ignore it.
 
-use world::record::classification::ProbeTraffic;
-use world::record::steady_state::Measurement;
-use world::time::Time;
+use world::record::measurements::ProbeTraffic;
 
 use super::EventLoop;
 
@@ -30,8 +28,7 @@ impl EventLoop<'_> {
 
     pub(super) fn record_probe_traffic(&mut self) {
         if let Some(total) = self.probe_meter.total {
-            let end = self.history.events().last().map_or(Time::ZERO, |event| event.time);
-            total.record(&mut self.history, end);
+            self.history.record(self.history.last_time(), total);
         }
     }
 }

@@ -12,8 +12,9 @@ use world::json::fields::Fields;
 use world::membership::Standing::{Joining, Member, Removed};
 use world::membership::{Membership, Reconfiguration};
 use world::plan::nemesis::NemesisAction;
+use world::record::faults::{InjectedFault, MembershipEvent};
 use world::record::history::Failure;
-use world::record::membership::{MembershipEvent, RECONFIGURE};
+use world::record::membership::RECONFIGURE;
 use world::time::Time;
 use world::workload::client::acknowledgement;
 
@@ -99,7 +100,8 @@ impl EventLoop<'_> {
     pub(super) fn begin_reconfigurations(&mut self) {
         let Some(operator) = &self.operator else { return };
         let members = self.names(&operator.initial_members);
-        MembershipEvent::Initial { members }.record(&mut self.history, Time::ZERO);
+        let event = MembershipEvent::Initial { members };
+        self.history.record(Time::ZERO, InjectedFault::Membership(event));
         self.plan_reconfiguration();
     }
 
@@ -118,7 +120,8 @@ impl EventLoop<'_> {
         }
         operator.version += 1;
         let (version, names, now) = (operator.version, self.names(&members), self.now());
-        MembershipEvent::Requested { version, members: names }.record(&mut self.history, now);
+        let event = MembershipEvent::Requested { version, members: names };
+        self.history.record(now, InjectedFault::Membership(event));
         let (grace_period, next_node) = (step.grace_period, self.contact_for(step.node));
         self.set_pending_change(Some(PendingChange {
             members,
@@ -175,8 +178,8 @@ impl EventLoop<'_> {
         let (version, removed) =
             (operator.version, operator.membership.acknowledge(&change.members));
         let (node, now) = (self.settings.nodes[acknowledged_by].to_owned(), self.now());
-        MembershipEvent::Acknowledged { version, node, removed: self.names(&removed) }
-            .record(&mut self.history, now);
+        let event = MembershipEvent::Acknowledged { version, node, removed: self.names(&removed) };
+        self.history.record(now, InjectedFault::Membership(event));
         self.queue.add(self.moment + change.grace_period, Scheduled::Destroy(removed));
     }
 
@@ -209,7 +212,8 @@ impl EventLoop<'_> {
             self.phase_end = Some(end);
             if let Some(change) = self.set_pending_change(None) {
                 let outcomes = change.outcomes_since(since);
-                MembershipEvent::Stalled { since, outcomes }.record(&mut self.history, deadline);
+                let event = MembershipEvent::Stalled { since, outcomes };
+                self.history.record(deadline, InjectedFault::Membership(event));
                 return Ok(None);
             }
         }

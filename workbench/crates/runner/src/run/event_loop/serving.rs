@@ -26,11 +26,9 @@ use world::record::classification::{
     Purpose, answering_nodes, is_refusal, is_success, max_wait, operations_for,
 };
 use world::record::history::{Event, Failure, Operation};
-use world::record::holds::HOLD;
 use world::record::outages::outages;
 use world::record::propagation::Propagation;
 use world::record::serving::{MustServe, ServingProbes, ServingRecord, Unsent};
-use world::record::steady_state::Measurement;
 use world::time::Time;
 
 use super::EventLoop;
@@ -86,7 +84,7 @@ impl EventLoop<'_> {
             let mut record = ServingRecord::new(must_serve, healed, probes);
             record.is_fault_free = !self.has_had_faults();
             record.requires_successes = requires_successes;
-            record.record(&mut self.history, now);
+            self.history.record(now, record);
         }
         Ok(())
     }
@@ -101,17 +99,15 @@ impl EventLoop<'_> {
         let sent = operations_for(&self.history, &[Purpose::Planned]).count();
         if planned > sent {
             let now = self.now();
-            Unsent { count: planned - sent, until: self.plan.end() }.record(&mut self.history, now);
+            self.history.record(now, Unsent { count: planned - sent, until: self.plan.end() });
         }
     }
 
     fn has_had_faults(&self) -> bool {
-        !self.partitions.is_empty()
+        self.history.faults().any(|(_, fault)| fault.disturbs())
             || self.network.has_had_faults()
             || self.plan.capacity.is_some()
             || self.operator.is_some()
-            || !outages(&self.history).is_empty()
-            || self.history.events().iter().any(|event| [HOLD, "clock"].contains(&event.f))
     }
 
     /// Whether the history leaves it open that the nodes have stopped serving.

@@ -8,8 +8,8 @@ use world::plan::downtime::DowntimeCheck;
 use world::plan::generator::{Assignment, ScheduledOperation};
 use world::plan::liveness::PROBE_INTERVAL;
 use world::plan::nemesis::NemesisAction;
-use world::record::history::Value;
-use world::record::steady_state::{DiskSizes, DiskWrites, Measurement, STEADY_STATE};
+use world::record::measurements::SteadyStateStart;
+use world::record::steady_state::{DiskSizes, DiskWrites};
 use world::time::Time;
 use world::workload::has_passed_liveness_check;
 
@@ -35,7 +35,7 @@ impl EventLoop<'_> {
         if !(examines_disks || downtime.is_some()) || !has_passed_liveness_check(&self.history) {
             return Ok(());
         }
-        self.history.nemesis(self.phase_end(), STEADY_STATE, Value::None);
+        self.history.record(self.phase_end(), SteadyStateStart);
         if examines_disks {
             self.advance_until(self.phase_end() + QUIET).await?;
         }
@@ -62,7 +62,7 @@ impl EventLoop<'_> {
         if let Some(node) = sizes.oversized().and_then(|name| self.settings.nodes.place(name)) {
             sizes.set_parts(self.cluster.disk_parts(node));
         }
-        sizes.record(&mut self.history, now);
+        self.history.record(now, sizes);
         Ok(())
     }
 
@@ -87,7 +87,7 @@ impl EventLoop<'_> {
             before = after;
         }
         let now = self.phase_end();
-        writes.record(&mut self.history, now);
+        self.history.record(now, writes);
         Ok(())
     }
 
@@ -102,7 +102,7 @@ impl EventLoop<'_> {
         }
         let (start, window) = (failed + check.period(), check.window(failed, nodes));
         self.advance_until(start).await?;
-        window.record(&mut self.history, start);
+        self.history.record(start, window.clone());
         if let Some(rejoins) = window.rejoins {
             self.queue
                 .add(self.instant(rejoins), Scheduled::NemesisAction(rejoins, NemesisAction::Stop));

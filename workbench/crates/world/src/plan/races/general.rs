@@ -113,8 +113,7 @@ impl Bursts<'_> {
 
     fn lasting_fault(&mut self, node: usize) -> Option<Action> {
         let mut faults = vec![];
-        for kind in self.outages {
-            let [verb, _] = kind.verbs();
+        for [verb, _] in self.outages.iter().filter_map(|kind| kind.verbs()) {
             faults.push(Action::Nodes(NodeFault { verb, nodes: vec![node] }));
         }
         let nodes = &self.draw.nodes;

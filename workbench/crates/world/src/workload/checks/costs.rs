@@ -10,11 +10,10 @@ use crate::checker::{NetResults, Target, rounded};
 use crate::endpoint::Endpoint;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
-use crate::record::classification::ProbeTraffic;
 use crate::record::history::History;
+use crate::record::measurements::ProbeTraffic;
 use crate::record::message::{MessageRef, read_messages};
 use crate::record::partitions::PartitionRecord;
-use crate::record::steady_state::Measurement;
 use crate::record::values_in::values_in;
 use crate::text::{ID, counted, cut, joined};
 use crate::time::Time;
@@ -86,7 +85,7 @@ pub fn explain(
         limit: target.limit,
         operations: net.operations,
         values: results.values().map_or(0, |values| values.set_full.elements.len()),
-        has_probes: ProbeTraffic::find(history).is_some(),
+        has_probes: history.measured::<ProbeTraffic>().is_some(),
         costs: counter.costs,
     })
 }

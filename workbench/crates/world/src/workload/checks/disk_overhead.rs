@@ -18,9 +18,9 @@ use crate::checker::Finding;
 use crate::edn::Edn;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
-use crate::record::history::{History, Kind};
+use crate::record::history::{History, Kind, Recorded};
 use crate::record::partitions::PartitionRecord;
-use crate::record::steady_state::{DiskSizes, Measurement};
+use crate::record::steady_state::DiskSizes;
 use crate::text::{ID, counted, cut, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
@@ -48,10 +48,10 @@ pub struct DiskOverhead {
 impl DiskOverhead {
     /// Runs the check. Returns `None` if the run didn't measure its disks.
     pub fn check(history: &History, nodes: &NodeNames) -> Option<DiskOverhead> {
-        let (at, sizes) = DiskSizes::find(history)?;
+        let Recorded { time: at, value: sizes, .. } = history.recorded::<DiskSizes>()?;
         let (node, size) = sizes.largest().map(|(node, size)| (node.clone(), *size))?;
         let overhead = sizes.overhead();
-        let DiskSizes { data, max_overhead: limit, largest_parts, .. } = sizes;
+        let DiskSizes { data, max_overhead: limit, largest_parts, .. } = sizes.clone();
         let earlier = || history.pairs().filter(|(_, invoked, _)| invoked.time < at);
         let operations =
             earlier().filter(|(.., end)| end.is_some_and(|end| end.kind == Kind::Ok)).count();

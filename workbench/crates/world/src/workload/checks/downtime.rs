@@ -19,10 +19,10 @@ use crate::endpoint::Endpoint;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::classification::is_success;
-use crate::record::history::{History, Kind};
+use crate::record::history::{History, Kind, Recorded};
 use crate::record::message::{MessageRef, read_messages};
 use crate::record::partitions::PartitionRecord;
-use crate::record::steady_state::{DowntimeWindow, Measurement, MinorityLinks};
+use crate::record::steady_state::{DowntimeWindow, MinorityLinks};
 use crate::text::{joined, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
@@ -42,7 +42,7 @@ pub struct Downtime {
 impl Downtime {
     /// Finds the longest gap. Returns `None` if the run had no downtime check.
     pub fn check(history: &History) -> Option<Downtime> {
-        let (start, window) = DowntimeWindow::find(history)?;
+        let Recorded { time: start, value: window, .. } = history.recorded::<DowntimeWindow>()?;
         let accepts_refusals = may_keep_refusing(history);
 
         let mut times = vec![start];
@@ -56,7 +56,7 @@ impl Downtime {
 
         // If several gaps are equally long, `max_by_key` returns the last one. Reverse them to get the first.
         let longest = times.windows(2).rev().max_by_key(|gap| gap[1].since(gap[0]))?;
-        Some(Downtime { from: longest[0], until: longest[1], window })
+        Some(Downtime { from: longest[0], until: longest[1], window: window.clone() })
     }
 
     /// Says why the measurement proves nothing, if most of it was a gap that had not ended. The cluster may have stopped

@@ -11,9 +11,10 @@ use super::run_workload::RunWorkload;
 use crate::checker::{Unreachable, stats};
 use crate::compact::CollectCompact;
 use crate::error_code::ErrorCode;
-use crate::record::absences::{Absence, absences};
 use crate::record::classification::{Purpose, is_success, is_unavailability, operations_for};
+use crate::record::faults::InjectedFault;
 use crate::record::history::{Event, Failure, History};
+use crate::record::outages::{Outage, outages};
 use crate::time::Time;
 use crate::workload::Input;
 
@@ -45,7 +46,7 @@ pub fn excused_kinds(input: &Input) -> Vec<&'static str> {
         return vec![];
     }
 
-    let has_faults = !absences(history).is_empty() || !partitions(history).is_empty();
+    let has_faults = !outages(history).is_empty() || !partitions(history).is_empty();
     if !has_faults && missed_every_chance(input) {
         return vec![];
     }
@@ -73,7 +74,7 @@ struct Excuses<'a> {
     input: &'a Input<'a>,
     /// Whether a fault at one node can make a request to another node fail.
     depends_on_others: bool,
-    absences: Vec<Absence>,
+    outages: Vec<Outage>,
     partitions: Vec<(Time, Time)>,
     /// The refusals that a correct server could also have returned, as indices of events.
     refusals: BTreeSet<usize>,
@@ -94,7 +95,7 @@ impl<'a> Excuses<'a> {
         Excuses {
             input,
             depends_on_others,
-            absences: absences(history),
+            outages: outages(history),
             partitions: partitions(history),
             refusals: input.workload().refusals(history),
             first_success,
@@ -135,25 +136,25 @@ impl<'a> Excuses<'a> {
     /// Whether a fault may have affected `node` at some time between `from` and `to`.
     fn is_disturbed(&self, node: usize, from: Time, to: Time) -> bool {
         let name = &self.input.nodes[node];
-        let has_absence = self.absences.iter().any(|absence| {
-            if absence.node() == name {
-                absence.stops_node(from, to)
+        let has_outage = self.outages.iter().any(|outage| {
+            if outage.node == name {
+                outage.meets(from, to)
             } else {
-                self.depends_on_others && absence.disturbs_peers(from, to)
+                self.depends_on_others && outage.is_awaited(&self.outages, from, to)
             }
         });
         let is_partitioned = self.partitions.iter().any(|&(start, end)| start <= to && end >= from);
-        has_absence || (self.depends_on_others && is_partitioned)
+        has_outage || (self.depends_on_others && is_partitioned)
     }
 }
 
 /// When each partition started and ended.
 fn partitions(history: &History) -> Vec<(Time, Time)> {
     let mut partitions: Vec<(Time, Time)> = vec![];
-    for event in history.events() {
-        match (event.f, partitions.last_mut().filter(|(_, end)| *end == Time::MAX)) {
-            ("start-partition", None) => partitions.push((event.time, Time::MAX)),
-            ("stop-partition", Some((_, end))) => *end = event.time,
+    for (time, fault) in history.faults() {
+        match (fault, partitions.last_mut().filter(|(_, end)| *end == Time::MAX)) {
+            (InjectedFault::Partition { .. }, None) => partitions.push((time, Time::MAX)),
+            (InjectedFault::Heal, Some((_, end))) => *end = time,
             _ => {}
         }
     }

@@ -12,10 +12,9 @@ use crate::endpoint::Endpoint;
 use crate::error_code::ErrorCode;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
-use crate::record::absences::absences;
 use crate::record::history::{Failure, History, Kind};
 use crate::record::message::{MessageRef, read_messages};
-use crate::record::outages::{Outage, outages};
+use crate::record::outages::{Outage, OutageKind, outages};
 use crate::record::partitions::PartitionRecord;
 use crate::record::queues::describe_wait;
 use crate::text::{ID, counted, cut, listed};
@@ -244,23 +243,13 @@ fn relevant_outages(
     has_sent: bool,
     history: &History,
 ) -> Vec<Outage> {
-    let mut absences = absences(history);
-    absences.retain(|absence| {
-        if absence.node() == node {
-            absence.stops_node(failed.invoked.time, failed.at)
-        } else {
-            has_sent && absence.disturbs_peers(failed.at, failed.at)
-        }
-    });
-
-    // Describe them in their stored form, which doesn't mistake a destruction for the restart of a killed node.
-    let mut outages = outages(history);
-    outages.retain(|outage| {
-        absences
-            .iter()
-            .any(|absence| absence.node() == outage.node && absence.start() == outage.from)
-    });
-    outages
+    let all = outages(history);
+    let is_relevant = |outage: &&Outage| match (outage.node == node, outage.kind) {
+        (true, OutageKind::Destroyed) => outage.from <= failed.at,
+        (true, _) => outage.is_awaited(&all, failed.invoked.time, failed.at),
+        (false, _) => has_sent && outage.is_awaited(&all, failed.at, failed.at),
+    };
+    all.iter().filter(is_relevant).cloned().collect()
 }
 
 impl Reason for FailedRequest {

@@ -15,10 +15,9 @@ use crate::checker::Finding;
 use crate::edn::Edn;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
-use crate::record::history::History;
+use crate::record::history::{History, Recorded};
 use crate::record::partitions::PartitionRecord;
 use crate::record::queues::{QueueState, Queues, Trend};
-use crate::record::steady_state::Measurement;
 use crate::text::counted;
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
@@ -32,9 +31,10 @@ pub struct Overload {
 impl Overload {
     /// Returns `None` if the nodes' capacity was unlimited.
     pub fn check(history: &History, nodes: &NodeNames) -> Option<Overload> {
-        let (at, Queues { capacity, healed, queues }) = Queues::find(history)?;
+        let Recorded { time: at, value: &Queues { capacity, healed, ref queues }, .. } =
+            history.recorded::<Queues>()?;
         let halfway = healed + at.since(healed) / 2;
-        let standing = nodes.iter().zip(&queues).filter(|(_, queue)| {
+        let standing = nodes.iter().zip(queues).filter(|(_, queue)| {
             queue.length > capacity as usize && queue.last_empty <= halfway && halfway < at
         });
         let worst = standing.max_by_key(|(_, queue)| (queue.trend(capacity), queue.length));
@@ -46,7 +46,7 @@ impl Overload {
             at,
             late_replies: None,
         });
-        let (node, longest) = nodes.iter().zip(&queues).max_by_key(|(_, queue)| queue.peak)?;
+        let (node, longest) = nodes.iter().zip(queues).max_by_key(|(_, queue)| queue.peak)?;
         let summary = match &failure {
             Some(failure) => failure.summary(),
             None if longest.peak == 0 => "no message had to wait".to_owned(),

@@ -7,7 +7,6 @@ use crate::record::classification::{is_refusal, is_success, liveness_probes};
 use crate::record::history::{Event, History};
 use crate::record::judgement::Judgement;
 use crate::record::serving::ServingRecord;
-use crate::record::steady_state::Measurement;
 use crate::workload::{Input, WorkloadKind};
 
 /// A built-in or a custom workload. The field `Input::workload` holds only a placeholder for a custom workload, so
@@ -66,7 +65,7 @@ impl RunWorkload<'_> {
 
 /// Whether the workload's data can run out, so that a correct server may refuse a request for good.
 pub fn may_keep_refusing(history: &History) -> bool {
-    ServingRecord::find(history).is_none_or(|(_, record)| !record.requires_successes)
+    history.measured::<ServingRecord>().is_none_or(|record| !record.requires_successes)
 }
 
 /// Tests the outcome of a liveness probe. These probes overlap, so one that succeeds may cause others to be refused.

@@ -14,7 +14,6 @@ use crate::record::classification::{
 };
 use crate::record::history::History;
 use crate::record::serving::Unsent;
-use crate::record::steady_state::Measurement;
 use crate::time::Time;
 use crate::workload::Input;
 
@@ -33,7 +32,7 @@ impl MainPhase {
             phase.planned += 1;
             phase.end = invoked.time;
         }
-        if let Some((_, unsent)) = Unsent::find(history) {
+        if let Some(unsent) = history.measured::<Unsent>() {
             phase.planned += unsent.count;
             phase.end = unsent.until;
         }

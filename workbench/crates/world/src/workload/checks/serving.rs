@@ -36,7 +36,7 @@ use crate::record::classification::{Purpose, is_refusal, is_success, operations_
 use crate::record::history::{Event, History};
 use crate::record::partitions::PartitionRecord;
 use crate::record::serving::{MustServe, ServingProbes, ServingRecord};
-use crate::record::steady_state::Measurement;
+use crate::record::serving_probes::serving_probes;
 use crate::text::{cut, joined, listed};
 use crate::time::Time;
 use crate::workload::Input;
@@ -90,7 +90,7 @@ fn last_final_outcomes(history: &History) -> BTreeMap<usize, &Event> {
 /// a large map, so the probes' gets find nothing. Empty if the probes show that the nodes have stopped serving.
 pub(super) fn plausibly_refused(input: &Input) -> Vec<String> {
     let history = input.history;
-    let Some(probes) = ServingRecord::find(history).and_then(|(_, record)| record.probes) else {
+    let Some(probes) = serving_probes(history) else {
         return vec![];
     };
     let is_custom = matches!(input.workload(), RunWorkload::Custom(_));
@@ -110,7 +110,11 @@ pub(super) fn plausibly_refused(input: &Input) -> Vec<String> {
 
     let is_refused =
         |kind: &String| last_outcomes.get(kind.as_str()).is_some_and(|last| is_refusal(last));
-    if has_success && probes.missing.iter().all(is_refused) { probes.missing } else { vec![] }
+    if has_success && probes.missing.iter().all(is_refused) {
+        probes.missing.clone()
+    } else {
+        vec![]
+    }
 }
 
 #[derive(Debug)]
@@ -122,7 +126,7 @@ pub struct Serving {
 impl Serving {
     /// Evaluates the probes and the final requests. Returns `None` if the run had nothing to prove.
     pub fn check(input: &Input) -> Option<Serving> {
-        let (_, record) = ServingRecord::find(input.history)?;
+        let record = input.history.measured::<ServingRecord>()?;
         if let Some(failure) = NotServing::of_final_requests(input, &record) {
             return Some(Serving::failed(failure));
         }
@@ -166,7 +170,7 @@ fn success_in_words(must_serve: MustServe, probes: &ServingProbes) -> String {
 /// The target that `--must-serve every-node` implies in a run without faults: no operation may fail. It doesn't apply to
 /// workloads in which an election or a conflict can make a correct node reject a request.
 pub fn missed_target(input: &Input) -> Option<Target> {
-    let (_, record) = ServingRecord::find(input.history)?;
+    let record = input.history.measured::<ServingRecord>()?;
     let applies = record.must_serve == MustServe::EveryNode
         && record.is_fault_free
         && !input.workload().may_elect_leader();

@@ -15,13 +15,14 @@ use crate::checker::unreachable::failed_operations;
 use crate::checker::{Finding, targets};
 use crate::compact::{CollectCompact, IndexMap};
 use crate::record::classification::{Purpose, is_success, operations_for};
-use crate::record::final_reader;
 use crate::record::history::History;
 use crate::record::hottest_key::HottestKey;
 use crate::record::judgement::ObjectionKind;
 use crate::record::liveness::liveness_start;
-use crate::record::serving::{MustServe, ServingRecord, first_probe, has_judged_probes};
-use crate::record::steady_state::{DiskSizes, DiskWrites, Measurement};
+use crate::record::measurements::FinalReader;
+use crate::record::serving::{MustServe, ServingRecord};
+use crate::record::serving_probes::{first_probe, has_judged_probes};
+use crate::record::steady_state::{DiskSizes, DiskWrites};
 use crate::text::{escape_control, joined, listed};
 use crate::time::Time;
 use crate::workload::Input;
@@ -87,9 +88,11 @@ fn side_channel(input: &Input) -> Option<String> {
 
 /// Empty disks prove nothing, because a real process may write its files where the workbench doesn't measure them.
 fn disks(history: &History) -> Option<String> {
-    let has_no_size = DiskSizes::find(history)
-        .is_some_and(|(_, sizes)| sizes.disks.values().all(|size| *size == 0));
-    let has_no_writes = DiskWrites::find(history).is_some_and(|(_, writes)| !writes.are_disks_used);
+    let has_no_size = history
+        .measured::<DiskSizes>()
+        .is_some_and(|sizes| sizes.disks.values().all(|size| *size == 0));
+    let has_no_writes =
+        history.measured::<DiskWrites>().is_some_and(|writes| !writes.are_disks_used);
     if !has_no_size && !has_no_writes {
         return None;
     }
@@ -100,8 +103,8 @@ fn disks(history: &History) -> Option<String> {
 }
 
 fn unasked_nodes(history: &History) -> Option<String> {
-    let (_, record) = ServingRecord::find(history)?;
-    let unasked = record.probes?.unasked;
+    let record = history.measured::<ServingRecord>()?;
+    let unasked = &record.probes.as_ref()?.unasked;
     if unasked.is_empty() {
         return None;
     }
@@ -139,7 +142,7 @@ fn unread_nodes(Input { history, nodes, .. }: &Input) -> Option<String> {
         return None;
     }
     let read = asked_nodes(history, Purpose::Final);
-    if read.is_empty() || final_reader::is_recorded(history) {
+    if read.is_empty() || history.measured::<FinalReader>().is_some() {
         return None;
     }
 
@@ -195,7 +198,7 @@ fn stopped_kind(Input { history, nodes, .. }: &Input) -> Option<(&'static str, T
 }
 
 fn hot_key(history: &History) -> Option<String> {
-    if HottestKey::find(history).is_none() || targets::check_hot_key(history).is_some() {
+    if history.measured::<HottestKey>().is_none() || targets::check_hot_key(history).is_some() {
         return None;
     }
     Some("--max-key-share, because too few operations succeeded".into())

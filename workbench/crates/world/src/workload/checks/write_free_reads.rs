@@ -17,7 +17,7 @@ use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
 use crate::record::partitions::PartitionRecord;
-use crate::record::steady_state::{DiskWrites, Measurement};
+use crate::record::steady_state::DiskWrites;
 use crate::text::{counted, joined};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
@@ -44,7 +44,7 @@ struct ProbedRead {
 impl WriteFreeReads {
     /// Evaluates the reads. Returns `None` if the run didn't record its disk writes.
     pub fn check(history: &History, nodes: &NodeNames) -> Option<WriteFreeReads> {
-        let (_, DiskWrites { reads, are_disks_used }) = DiskWrites::find(history)?;
+        let DiskWrites { reads, are_disks_used } = history.measured::<DiskWrites>()?.clone();
         let mut probed = vec![];
         for (index, writers) in reads {
             let Some((operation, invoked, completed)) = history.pairs().nth(index) else {

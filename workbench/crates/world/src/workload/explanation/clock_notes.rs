@@ -1,8 +1,9 @@
 //! Adds notes about wrong wall clocks to an explanation.
 
 use super::{Annotated, Explanation, Reason, abridged};
-use crate::record::clocks::{ClockChange, clock_changes, were_unread};
+use crate::record::clocks::{ClockChange, clock_changes};
 use crate::record::history::History;
+use crate::record::measurements::ClockReads;
 use crate::time::Time;
 
 const MAX_NODES: usize = 3;
@@ -11,7 +12,7 @@ const MAX_NODES: usize = 3;
 /// clock faults, or if no node read its clock.
 pub fn mention_clocks(explanation: &mut Explanation, history: &History) {
     let changes = clock_changes(history);
-    if changes.is_empty() || were_unread(history) {
+    if changes.is_empty() || history.measured::<ClockReads>().is_some() {
         return;
     }
     let annotate = |reason: Box<dyn Reason>| {

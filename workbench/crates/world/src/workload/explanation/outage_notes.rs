@@ -37,7 +37,7 @@ pub(super) fn choose<'a>(
     // kills of nodes that aren't suspects.
     let matters = |outage: &&Outage| {
         relevant.contains(outage)
-            || (is_kill(outage) && !outage.is_destruction() && (start..=end).contains(&outage.from))
+            || (outage.kind == OutageKind::Killed && (start..=end).contains(&outage.from))
     };
     let omitted = outages.iter().filter(matters).filter(|outage| !described.contains(outage));
     let omitted = omitted.collect();
@@ -95,5 +95,5 @@ fn count(omitted: &[&Outage]) -> Option<String> {
 }
 
 fn is_kill(outage: &&Outage) -> bool {
-    outage.kind == OutageKind::Killed
+    outage.kind.loses_memory()
 }

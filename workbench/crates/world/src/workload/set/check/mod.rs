@@ -8,8 +8,8 @@ use self::odd_reads::OddReads;
 use self::set_full::SetFullResults;
 use crate::checker::Verdict;
 use crate::names::NodeNames;
-use crate::record::absences::absences;
 use crate::record::history::History;
+use crate::record::outages::outages;
 
 /// The results of the set checks.
 #[derive(Debug, Clone, PartialEq)]
@@ -48,7 +48,7 @@ impl ValuesResults {
 /// The history must add the values 0, 1, 2, … in that order.
 pub fn check(history: &History, nodes: &NodeNames, add: &str, strict: bool) -> ValuesResults {
     // A destruction counts too, because it can lose values as a kill can.
-    let had_outages = !absences(history).is_empty();
+    let had_outages = !outages(history).is_empty();
     ValuesResults {
         set_full: set_full::check(history, add),
         incomplete: incomplete::find(history, nodes, add),

@@ -64,7 +64,7 @@ use super::model::Model;
 use super::objects::Objects;
 use crate::compact::CollectCompact;
 use crate::edn::Edn;
-use crate::record::final_reader;
+use crate::record::measurements::FinalReader;
 use crate::record::membership::MembershipHistory;
 use crate::workload::Input;
 
@@ -108,7 +108,8 @@ pub fn check(objects: Objects, input: &Input, is_scenario: bool) -> TransactionR
         replication::check(history, &analysis.transactions, objects, max_staleness);
     add_anomalies(&mut analysis, anomalies);
 
-    let readers = if final_reader::is_recorded(history) { 1 } else { nodes_to_read(input) };
+    let readers =
+        if history.measured::<FinalReader>().is_some() { 1 } else { nodes_to_read(input) };
     let final_state = final_state::check(history, &analysis.transactions, objects, readers);
     let has_final_reads = final_state.read + final_state.unread > 0;
     let final_reads = has_final_reads.then(|| final_state.to_string());

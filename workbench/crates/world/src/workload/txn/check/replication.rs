@@ -8,11 +8,12 @@ use super::anomaly::Anomaly;
 use super::evidence::Evidence;
 use super::reads::unwritten;
 use super::transaction::{Access, KeyId, MicroOperation, StepId, Transaction, Transactions};
-use crate::record::absences::{Absence, absences};
-use crate::record::clocks::CLOCK;
-use crate::record::history::{Event, History, Kind, Process};
+use crate::record::faults::InjectedFault;
+use crate::record::history::{History, Kind};
 use crate::record::holds::{HeldLink, held_links};
-use crate::record::serving::first_probe;
+use crate::record::nemesis::Fact;
+use crate::record::outages::{Outage, outages};
+use crate::record::serving_probes::first_probe;
 use crate::time::Time;
 use crate::workload::txn::objects::Objects;
 
@@ -184,11 +185,12 @@ impl Reads {
             first_writes: vec![BTreeMap::new(); transactions.known.keys.len()],
             reads: Reads::default(),
         };
+        let mut facts = history.facts().iter().peekable();
         for (event, transaction) in
             history.events().iter().zip(transaction_of_each_event(history, transactions))
         {
-            if event.process == Process::Nemesis && event.f != CLOCK {
-                scan.health.update(event);
+            if let Some(fact) = facts.next_if(|fact| fact.index == event.index) {
+                scan.health.update(fact.time, &fact.value);
             }
             match (transaction, event.kind) {
                 (Some(transaction), Kind::Invoke) => scan.note_reads(transaction, event.time),
@@ -280,7 +282,7 @@ impl ReadScan<'_> {
 
 /// Follows the faults that can delay replication.
 struct ClusterHealth {
-    absences: Vec<Absence>,
+    outages: Vec<Outage>,
     holds: Vec<HeldLink>,
     is_partitioned: bool,
     /// Whether there is no partition, and no node is killed or paused.
@@ -292,7 +294,7 @@ struct ClusterHealth {
 impl ClusterHealth {
     fn new(history: &History) -> ClusterHealth {
         ClusterHealth {
-            absences: absences(history),
+            outages: outages(history),
             holds: held_links(history),
             is_partitioned: false,
             is_whole: true,
@@ -300,24 +302,26 @@ impl ClusterHealth {
         }
     }
 
-    /// Takes the next event of the nemesis into account.
-    fn update(&mut self, event: &Event) {
-        if event.f == "start-partition" {
-            self.is_partitioned = true;
-        } else if event.f == "stop-partition" {
-            self.is_partitioned = false;
+    /// Takes the next fault or measurement into account.
+    fn update(&mut self, time: Time, fact: &Fact) {
+        match fact {
+            Fact::Fault(InjectedFault::Partition { .. }) => self.is_partitioned = true,
+            Fact::Fault(InjectedFault::Heal) => self.is_partitioned = false,
+            // A wrong clock doesn't delay replication.
+            Fact::Fault(InjectedFault::Clock { .. }) => return,
+            _ => {}
         }
-        self.is_whole = !self.is_partitioned && !self.is_any_node_out(event.time);
+        self.is_whole = !self.is_partitioned && !self.is_any_node_out(time);
 
-        let started_holds = self.holds.iter().filter(|hold| hold.at <= event.time);
-        self.healed = started_holds.map(|hold| hold.until).fold(event.time, Time::max);
+        let started_holds = self.holds.iter().filter(|hold| hold.at <= time);
+        self.healed = started_holds.map(|hold| hold.until).fold(time, Time::max);
     }
 
+    /// Whether the cluster is waiting for a node. The remaining members must replicate without a destroyed node.
     fn is_any_node_out(&self, time: Time) -> bool {
-        self.absences.iter().any(|absence| match absence {
-            Absence::Outage(outage) => outage.meets(time, time) && outage.until != Some(time),
-            // The remaining members must replicate without a destroyed node.
-            Absence::Destruction { .. } => false,
+        self.outages.iter().any(|outage| {
+            outage.from <= time
+                && outage.awaited_until(&self.outages).is_none_or(|until| time < until)
         })
     }
 }
