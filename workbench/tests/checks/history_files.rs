@@ -4,11 +4,15 @@ use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
 use workbench::output::reread::read_history;
 use world::history_files::{write_json, write_text};
+use world::record::faults::{InjectedFault, MembershipEvent};
 use world::record::history::{Failure, History, Value};
+use world::record::measurements::{ClockReads, ServerBytes, SteadyStateStart};
+use world::record::outages::Verb;
+use world::time::Time;
 use world::workload::WorkloadKind;
 
 use crate::checks::examples;
-use crate::checks::run::{Run, nodes};
+use crate::checks::run::{Run, nodes, partition};
 
 fn text(history: &History) -> String {
     let mut out = vec![];
@@ -88,12 +92,58 @@ fn a_history_is_read_back_as_it_was_written() {
 }
 
 #[test]
+fn faults_and_measurements_are_read_back_as_the_same_values() {
+    let names = |names: &[&str]| names.iter().map(|name| name.to_string()).collect::<Vec<_>>();
+    let hit = [("n1".to_owned(), None), ("n2".to_owned(), Some("tore a write".to_owned()))].into();
+    let at = Time::from_millis(1);
+    let mut history = History::new();
+    history.record(at, partition());
+    history.record(at, InjectedFault::Heal);
+    history.record(at, InjectedFault::Nodes { verb: Verb::Kill, targets: None, hit });
+    history.record(at, InjectedFault::Destruction { nodes: names(&["n2", "n10"]) });
+    history.record(at, InjectedFault::Clock { node: "n0".into(), offset: -1.5, drift: 0.0 });
+    history.record(
+        at,
+        InjectedFault::Hold { from: "n0".into(), to: "n1".into(), until: at, sent_before: None },
+    );
+    history.record(
+        at,
+        InjectedFault::Membership(MembershipEvent::Initial { members: names(&["n0"]) }),
+    );
+    history.record(at, SteadyStateStart);
+    history.record(at, ClockReads::Never);
+    history.record(at, ServerBytes { delivered: 328, max_per_op: 5000 });
+
+    let written = json_text(&history);
+    let read = read_history(written.as_bytes(), &nodes(), WorkloadKind::Broadcast).unwrap();
+    assert_eq!(read, history);
+    let events = text(&history).replace(":nemesis\t:info\t", "").replace('\t', " ");
+    assert_eq!(
+        events.lines().skip(4).collect::<Vec<_>>(),
+        [
+            ":kill :all",
+            r#":kill {"n1" :killed, "n2" ["killed" "tore a write"]}"#,
+            r#":kill ["n2" "n10"]"#,
+            r#":kill {"n10" ["killed" "was destroyed"], "n2" ["killed" "was destroyed"]}"#,
+            r#":clock {"drift" 0.0, "node" :n0, "offset" -1.5}"#,
+            r#":hold {"from" :n0, "to" :n1, "until" 1000000}"#,
+            r#":membership {"event" :initial, "members" ["n0"]}"#,
+            ":steady-state nil",
+            r#":clock "never read""#,
+            r#":server-bytes {"delivered" 328, "max-per-op" 5000}"#,
+        ]
+    );
+}
+
+#[test]
 fn malformed_histories_are_rejected() {
     let event = |fields: &str| format!("[{{\"index\":0,\"time\":1,{fields}}}]\n");
     for fields in [
         r#""type":"invoke","process":0,"f":"dance","node":"n0""#,
         r#""type":"invoke","process":0,"f":"read","node":"n99""#,
         r#""type":"invoke","process":0,"f":"read""#,
+        r#""type":"info","process":"nemesis","f":"dance""#,
+        r#""type":"info","process":"nemesis","f":"disk-sizes","value":7"#,
         r#""type":"ok","process":0,"f":"read","value":[1],"node":"n0""#,
     ] {
         let refused =
