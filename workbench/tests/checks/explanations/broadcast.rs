@@ -55,10 +55,10 @@ fn a_liveness_check_does_not_hide_the_broadcast_values() {
     let majority = vec!["n0".to_owned(), "n1".to_owned()];
     run.history.record(Time::ZERO, LivenessDemand { majority, seconds: 5.0, node: None });
     run.broadcast_ok(1..2, 0);
-    let results = run.check(Broadcast).workload;
-    assert!(results.more_edn().iter().any(|(key, _)| *key == "liveness"));
-    assert!(results.values().is_some());
-    assert!(results.operation().is_some());
+    let results = run.check(Broadcast);
+    assert!(results.to_edn().to_string().contains(":liveness "));
+    assert!(results.workload.values().is_some());
+    assert!(results.workload.operation().is_some());
 }
 
 #[test]
