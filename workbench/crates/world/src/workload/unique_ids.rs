@@ -24,7 +24,6 @@
 
 use std::cmp::Reverse;
 use std::io::{self, BufRead};
-use std::sync::Arc;
 
 use rand::rngs::StdRng;
 use serde::{Deserialize, Serialize};
@@ -36,7 +35,7 @@ use crate::json::fields::Fields;
 use crate::json::value::{JsonKey, JsonValue};
 use crate::names::NodeNames;
 use crate::record::history::{Event, History, Kind, Process, Value};
-use crate::record::outages::{Outage, OutageKind, outages};
+use crate::record::outages::{Outage, outages};
 use crate::record::partitions::PartitionRecord;
 use crate::text::{ID, counted, cut, listed, prefix};
 use crate::time::Time;
@@ -47,8 +46,8 @@ use crate::workload::explanation::{
 };
 use crate::workload::session::without_value;
 use crate::workload::{
-    Client, Exchange, Explanation, Input, MalformedReply, Request, Session, SessionOptions, Tile,
-    Workload, WorkloadResults,
+    CheckedWorkload, Client, Exchange, Explanation, Input, MalformedReply, Request, Session,
+    SessionOptions, Tile, Workload, WorkloadResults,
 };
 
 /// The `unique-ids` workload.
@@ -75,8 +74,8 @@ impl Workload for UniqueIds {
         Box::new(IdClient)
     }
 
-    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
-        Arc::new(check(input.history))
+    fn check(&self, input: &Input) -> CheckedWorkload {
+        CheckedWorkload::new(check(input.history))
     }
 }
 
@@ -325,7 +324,7 @@ fn explain(
         let outage = before.replace(at).and_then(|before| {
             let of_node = outages.iter().filter(|outage| outage.node == nodes[node]);
             let between = of_node.filter(|outage| outage.meets(before, at) && outage.from < at);
-            between.max_by_key(|outage| outage.kind == OutageKind::Killed).cloned()
+            between.max_by_key(|outage| outage.kind.loses_memory()).cloned()
         });
         let began_again = outage.as_ref().and_then(|outage| began_again(&by_node[node], outage));
         Some(Issued { at, node: nodes[node].to_owned(), process, outage, began_again })
@@ -342,7 +341,7 @@ fn explain(
 fn began_again(given: &[&Event], outage: &Outage) -> Option<String> {
     let (before, after) = given.split_at(given.partition_point(|event| event.time <= outage.from));
     let first = &before.first()?.value;
-    (outage.kind == OutageKind::Killed && *first == after.first()?.value).then(|| first.to_string())
+    (outage.kind.loses_memory() && *first == after.first()?.value).then(|| first.to_string())
 }
 
 impl Reason for DuplicatedId {

@@ -3,7 +3,8 @@
 use world::clock::ClockChange;
 use world::network::hold::Hold;
 use world::plan::step::{Action, Step, Track};
-use world::record::{clocks, holds};
+use world::record::faults::InjectedFault;
+use world::record::measurements::ClockReads;
 use world::time::Time;
 
 use super::{EventLoop, Scheduled};
@@ -57,20 +58,28 @@ impl EventLoop<'_> {
 
     fn set_clock(&mut self, at: Time, ClockChange { node, error }: ClockChange) {
         system::with(|system| system.clocks.borrow_mut().set_error(node, error));
-        clocks::record(&mut self.history, at, &self.settings.nodes[node], error);
+        let node = self.settings.nodes[node].to_owned();
+        let (offset, drift) = (error.offset(), error.drift());
+        self.history.record(at, InjectedFault::Clock { node, offset, drift });
     }
 
     fn start_hold(&mut self, at: Time, hold: Hold) {
         let (cutoff, release) = (self.instant(hold.cutoff()), self.instant(hold.until));
         self.network.hold(hold.from, hold.to, cutoff, release);
-        holds::record(&mut self.history, at, &hold, &self.settings.nodes);
+        let fault = InjectedFault::Hold {
+            from: self.settings.nodes[hold.from].to_owned(),
+            to: self.settings.nodes[hold.to].to_owned(),
+            until: hold.until,
+            sent_before: Some(hold.cutoff()).filter(|cutoff| *cutoff < hold.until),
+        };
+        self.history.record(at, fault);
     }
 
     /// Clock faults have no effect if no node reads its wall clock. In that case, adds a note to the history, so that
     /// the report doesn't blame a failure on the clock faults.
     pub(super) fn record_unread_clocks(&mut self) {
         if system::with(|system| system.clocks.borrow().are_errors_unread()) == Some(true) {
-            clocks::record_unread(&mut self.history);
+            self.history.record(self.history.last_time(), ClockReads::Never);
         }
     }
 }
