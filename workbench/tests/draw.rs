@@ -32,12 +32,15 @@ fn varied(challenge: &str, more: &str) -> Vec<&'static str> {
     let varies =
         |of: fn(&Options) -> String| runs.iter().map(of).collect::<BTreeSet<_>>().len() > 1;
     let all = [
-        ("latency", varies(|run| format!("{:?}", run.latency))),
+        ("latency", varies(|run| format!("{:?}", run.network.latency))),
         ("rate", varies(|run| run.rate.to_string())),
         ("time-limit", varies(|run| format!("{:?}", run.time_limit))),
         ("concurrency", varies(|run| run.concurrency.to_string())),
         ("nemesis-interval", varies(|run| format!("{:?}", run.nemesis_interval))),
-        ("nodes or faults", varies(|run| format!("{:?}", (&run.nodes, &run.nemesis, run.loss)))),
+        (
+            "nodes or faults",
+            varies(|run| format!("{:?}", (&run.nodes, &run.nemesis, run.network.loss))),
+        ),
     ];
     all.into_iter().filter_map(|(name, varies)| varies.then_some(name)).collect()
 }

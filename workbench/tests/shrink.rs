@@ -57,8 +57,8 @@ fn a_lossy_network_shrinks_to_the_messages_that_matter() {
                  --latency 80 --latency-dist exponential --strict";
     let seed = failing(flags)[0];
     let Shrunk { case, .. } = shrunk(flags, seed).unwrap();
-    assert_eq!((case.options.loss, case.options.duplicate), (0.0, 0.0));
-    assert!(case.options.latency.is_zero(), "{}", case.size());
+    assert_eq!((case.options.network.loss, case.options.network.duplicate), (0.0, 0.0));
+    assert!(case.options.network.latency.is_zero(), "{}", case.size());
     assert_eq!(case.size(), "1 operation, 2 nodes and 1 message fault");
 }
 

@@ -62,10 +62,10 @@ fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
     let faults: Vec<String> = faults.map(|fault| fault.get_name().to_owned()).collect();
     [
         name.to_owned(),
-        options.workload().name().to_owned(),
+        options.workload.name().to_owned(),
         options.nodes.count().to_string(),
         options.rate.to_string(),
-        format!("{} ms", options.latency.as_millis()),
+        format!("{} ms", options.network.latency.as_millis()),
         if faults.is_empty() { "none".to_owned() } else { faults.join(",") },
     ]
 }

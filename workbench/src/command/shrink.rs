@@ -152,7 +152,7 @@ fn store(
     typed: &Options,
     console: &Console,
 ) -> Result<u8, Error> {
-    let store = Store::create(&typed.store, typed.workload().name())?;
+    let store = Store::create(&typed.store, typed.workload.name())?;
     let rerun =
         scenario_command(&store.path().join("scenario.toml"), typed, Some(&program.command()));
     run.options.store.clone_from(&typed.store);

@@ -1,7 +1,7 @@
 //! The custom workloads that this process knows, by name.
 //!
 //! A workload is *defined* if its code is in this program. Some commands don't need the code. For example, `report`
-//! just reads stored runs. Such a command *declares* the workload instead, which creates a *stand-in* with only a name.
+//! just reads stored runs. Such a command gets a *stand-in* instead, which has only a name.
 
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,11 +14,12 @@ use serde_json::Value as Json;
 use world::json::fields::Fields;
 use world::json::value::JsonValue;
 use world::names::NodeNames;
+use world::record::classification::is_refusal;
 use world::record::history::{self as record, Value};
 use world::record::judgement::{Judgement, Objection, ObjectionKind};
 use world::record::serving::{has_judged_probes, without_probes};
 use world::time::Time;
-use world::workload::custom::{PLACEHOLDER, in_words};
+use world::workload::custom::in_words;
 use world::workload::{
     self as internal, Client, CustomWorkload, FinalOperations, Input, Request, Session,
     SessionOptions, WorkloadKind, WorkloadOptions, WorkloadResults,
@@ -41,7 +42,7 @@ pub struct KnownWorkload {
 struct Code {
     of_type: TypeId,
     operations: &'static [&'static str],
-    session: fn() -> Box<dyn Session>,
+    session: fn(&SessionOptions) -> Box<dyn Session>,
     judge: fn(&record::History, &NodeNames, Option<u64>) -> Option<Objection>,
 }
 
@@ -70,27 +71,26 @@ pub fn define<W: Workload>() {
     }
 }
 
-/// Finds the custom workload called `name`, or creates a stand-in for it. Returns `None` if the name isn't allowed.
+/// Makes `name` available as a value of `--workload`, even if it is not defined. Returns `None` if the name isn't allowed.
 pub fn declare(name: &str) -> Option<&'static KnownWorkload> {
+    let workload = find(name)?;
+    Some(KNOWN.lock().entry(workload.name).or_insert(workload))
+}
+
+/// The custom workload called `name`, or else a stand-in for it. Returns `None` if the name isn't allowed.
+pub fn find(name: &str) -> Option<&'static KnownWorkload> {
+    static STAND_INS: Mutex<BTreeMap<&str, &KnownWorkload>> = Mutex::new(BTreeMap::new());
+    if let Some(known) = KNOWN.lock().get(name) {
+        return Some(known);
+    }
     let name = is_usable(name).then(|| intern(name))?;
     let stand_in = || &*Box::leak(Box::new(KnownWorkload { name, code: None }));
-    Some(KNOWN.lock().entry(name).or_insert_with(stand_in))
+    Some(STAND_INS.lock().entry(name).or_insert_with(stand_in))
 }
 
 /// Every workload that has been defined or declared.
 pub fn known() -> Vec<&'static KnownWorkload> {
     KNOWN.lock().values().copied().collect()
-}
-
-/// A run's workload: the custom workload named in `judgement`, or `built_in` if there is no judgement.
-pub fn workload_of<'a>(
-    judgement: Option<&Judgement>,
-    built_in: &'a WorkloadKind,
-) -> &'a dyn internal::Workload {
-    match judgement.and_then(|judgement| declare(&judgement.workload)) {
-        Some(custom) => custom,
-        None => &**built_in,
-    }
 }
 
 /// Whether a workload may have this name. Runs are saved in `store/NAME`, so names such as `latest` are reserved.
@@ -144,12 +144,6 @@ impl KnownWorkload {
     }
 }
 
-impl PartialEq for KnownWorkload {
-    fn eq(&self, other: &KnownWorkload) -> bool {
-        self.name == other.name
-    }
-}
-
 impl internal::Workload for KnownWorkload {
     fn name(&self) -> &'static str {
         self.name
@@ -167,6 +161,16 @@ impl internal::Workload for KnownWorkload {
         &["max-search-steps"]
     }
 
+    /// Counts every refusal, because only the user's checker can tell whether a refusal is correct.
+    fn correct_errors(&self, history: &record::History) -> BTreeSet<usize> {
+        let refusals = history.events().iter().filter(|event| is_refusal(event));
+        refusals.map(|event| event.index).collect()
+    }
+
+    fn may_elect_leader(&self) -> bool {
+        true
+    }
+
     fn value_in_words(&self, value: &Value) -> String {
         in_words(value)
     }
@@ -182,8 +186,10 @@ impl internal::Workload for KnownWorkload {
         }
     }
 
-    fn session(&self, _options: &SessionOptions) -> Box<dyn Session> {
-        self.code.as_ref().map_or_else(|| Box::new(StandInSession) as _, |code| (code.session)())
+    fn session(&self, options: &SessionOptions) -> Box<dyn Session> {
+        self.code
+            .as_ref()
+            .map_or_else(|| Box::new(StandInSession) as _, |code| (code.session)(options))
     }
 
     fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
@@ -220,7 +226,7 @@ impl Session for StandInSession {
     }
 
     fn client(&self) -> Box<dyn Client> {
-        PLACEHOLDER.session(&SessionOptions::default()).client()
+        WorkloadKind::GSet.session(&SessionOptions::default()).client()
     }
 
     fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {

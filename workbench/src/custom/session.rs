@@ -7,11 +7,10 @@ use std::rc::Rc;
 use rand::RngExt;
 use rand::rngs::StdRng;
 use serde_json::{Map, Value as Json};
-use world::names::NodeNames;
 use world::random;
 use world::record::history::History;
 use world::time::Time;
-use world::workload::{Client, FinalOperations, Request, Session};
+use world::workload::{Client, FinalOperations, Request, Session, SessionOptions};
 
 use super::attempts::CustomClient;
 use super::bodies::{decode_request, encode_request, variants_of};
@@ -39,9 +38,14 @@ pub struct CustomSession<W> {
 }
 
 impl<W: Workload> CustomSession<W> {
-    pub fn boxed() -> Box<dyn Session> {
-        let nodes = names(&NodeNames::numbered(1));
-        Box::new(CustomSession::<W> { generated: 0, nodes, retries: 0, workload: PhantomData })
+    pub fn boxed(options: &SessionOptions) -> Box<dyn Session> {
+        let nodes = options.nodes.iter().map(str::to_owned).collect();
+        Box::new(CustomSession::<W> {
+            generated: 0,
+            nodes,
+            retries: options.retries,
+            workload: PhantomData,
+        })
     }
 
     fn generate(&self, number: u64, rng: &mut StdRng) -> Request {
@@ -102,10 +106,6 @@ impl<W: Workload> Session for CustomSession<W> {
         W::MAY_KEEP_REFUSING
     }
 
-    fn set_cluster(&mut self, nodes: &NodeNames, retries: u32) {
-        (self.nodes, self.retries) = (names(nodes), retries);
-    }
-
     fn client(&self) -> Box<dyn Client> {
         Box::new(CustomClient::<W>::new(self.nodes.clone(), self.retries))
     }
@@ -114,10 +114,6 @@ impl<W: Workload> Session for CustomSession<W> {
         let has_finals = W::final_request(None).is_some() || !W::final_requests().is_empty();
         has_finals.then(|| Box::new(FinalRequests::<W>::new()) as _)
     }
-}
-
-fn names(nodes: &NodeNames) -> Rc<[String]> {
-    nodes.iter().map(str::to_owned).collect()
 }
 
 /// Whether the valid request `f` with this `value` has a field called `name`. Serde ignores unknown fields, and may omit

@@ -46,11 +46,11 @@ impl Experiment {
     pub fn blank(challenge: &Options) -> Experiment {
         // One client per node is enough, because the run adds a client whenever a node's clients are all busy.
         let mut options = Options { concurrency: Concurrency::PerNode(1), ..challenge.clone() };
-        if options.latency.is_zero() {
-            options.latency = LATENCY;
+        if options.network.latency.is_zero() {
+            options.network.latency = LATENCY;
         }
         // With `--initial-members`, allow enough nodes for all the members and one spare node.
-        let nodes = NODES.max(options.added().initial_members.map_or(0, |members| members + 1));
+        let nodes = NODES.max(options.fault_flags.initial_members.map_or(0, |members| members + 1));
         if options.nodes.count() > nodes {
             options.nodes = NodeNames::numbered(nodes);
         }
@@ -60,9 +60,9 @@ impl Experiment {
         options.remove_cost_limits();
         // Remove the liveness and serving checks too, because they add faults and requests that the user didn't ask for.
         options.remove_liveness_check();
-        options.added_mut().must_serve = None;
+        options.checks.must_serve = None;
         // The user chooses every operation, so there is no fraction of reads.
-        options.added_mut().read_fraction = None;
+        options.workload_options.read_fraction = None;
         Experiment::of(&options, &Scenario::default())
     }
 
@@ -174,7 +174,7 @@ struct Translator<'a> {
 
 impl Translator<'_> {
     fn intervention(&mut self, action: &Action) -> Intervention {
-        let (nodes, workload) = (&self.options.nodes, self.options.workload());
+        let (nodes, workload) = (&self.options.nodes, self.options.workload);
         let name = |node: usize| nodes[node].to_owned();
         match action {
             Action::Operation { assignment, f, value } => {
@@ -215,7 +215,7 @@ impl Translator<'_> {
     }
 
     fn entry(&mut self, what: &Intervention) -> Result<ScenarioEntry, Error> {
-        let (nodes, workload) = (&self.options.nodes, self.options.workload());
+        let (nodes, workload) = (&self.options.nodes, self.options.workload);
         Ok(ScenarioEntry::Step(match what {
             Intervention::Ask { node, worker, op, value } => {
                 let assignment =

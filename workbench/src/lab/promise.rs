@@ -61,8 +61,8 @@ fn general_guarantee(finding: Finding) -> Option<&'static str> {
 }
 
 fn workload_guarantee(options: &Options) -> String {
-    let Some(workload) = options.built_in_workload() else {
-        return format!("The {} checker accepts the history", options.workload().name());
+    let Some(workload) = options.workload.built_in() else {
+        return format!("The {} checker accepts the history", options.workload.name());
     };
     let flags = &options.workload_options;
     if workload.flags().contains(&"consistency-models") {
@@ -100,7 +100,7 @@ fn optional_guarantees(options: &Options, run: &FinishedRun) -> Vec<Guarantee> {
 /// The guarantees of the workload's own flags. A flag that the workload doesn't take has no effect.
 fn data_guarantees(options: &Options) -> Vec<Guarantee> {
     let flags = &options.workload_options;
-    let taken = options.workload().flags();
+    let taken = options.workload.flags();
     let mut guarantees = vec![];
     if let Some(millis) = flags.max_staleness
         && taken.contains(&"max-staleness")
@@ -130,8 +130,8 @@ fn progress_guarantees(options: &Options, run: &FinishedRun) -> Vec<Guarantee> {
         let sentence = format!("Every request{which} succeeds");
         guarantees.push(Guarantee::new(&[Finding::FAILURES.0], sentence));
     }
-    if let Some(limit) = options.added().liveness {
-        let sentence = if options.added().probe_one_node {
+    if let Some(limit) = options.checks.liveness {
+        let sentence = if options.checks.probe_one_node {
             "After the faults, no node fails every request".to_owned()
         } else {
             let seconds = limit.as_secs_f64();
@@ -148,14 +148,14 @@ fn progress_guarantees(options: &Options, run: &FinishedRun) -> Vec<Guarantee> {
 
 fn steady_state_guarantees(options: &Options) -> Vec<Guarantee> {
     let mut guarantees = vec![];
-    if let Some(bytes) = options.added().max_disk_overhead {
+    if let Some(bytes) = options.checks.max_disk_overhead {
         let sentence = format!("A disk holds at most twice the data and {bytes} bytes");
         guarantees.push(Guarantee::new(&[Finding::DISK_OVERHEAD.0], sentence));
     }
-    if options.added().write_free_reads {
+    if options.checks.write_free_reads {
         guarantees.push(Guarantee::new(&[Finding::WRITES_ON_READ.0], "Reads need no disk writes"));
     }
-    if let Some(millis) = options.added().max_downtime {
+    if let Some(millis) = options.checks.max_downtime {
         let sentence =
             format!("A minority with faulty links causes at most {millis} ms of downtime");
         guarantees.push(Guarantee::new(&[Finding::DOWNTIME.0], sentence));

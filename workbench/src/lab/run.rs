@@ -19,7 +19,6 @@ use super::conflict::ConflictWords;
 use super::experiment::{Experiment, Prepared};
 use super::limits::MAX_MESSAGES;
 use super::promise::promise;
-use crate::custom::registry::workload_of;
 use crate::options::Options;
 use crate::output::run_info::RunInfo;
 use crate::report::message_window::{MessageWindow, Window};
@@ -126,7 +125,7 @@ impl LabRun {
             trace: RawValue::from_string(trace(&window)).map_err(|error| failed(error.into()))?,
             nth: positions(run, &window)?,
             promise: promise(&options, run),
-            operations: options.workload().operations(),
+            operations: options.workload.operations(),
             examples: examples(&options),
             end: end.seconds(),
             caveats: caveats.iter().map(ToString::to_string).collect(),
@@ -146,7 +145,7 @@ fn protocol_violations_in_words(run: &FinishedRun) -> Vec<String> {
 fn examples(options: &Options) -> BTreeMap<&'static str, Option<Json>> {
     const SAMPLES: usize = 100;
     let mut examples = BTreeMap::new();
-    if options.built_in_workload().is_none() {
+    if options.workload.is_custom() {
         let (mut session, rng) = (options.session(), &mut random::generator(1, "examples"));
         for request in (0..SAMPLES).map(|_| session.next(Time::ZERO, rng)) {
             examples.entry(request.f).or_insert(request.value);
@@ -203,7 +202,6 @@ fn why(run: &FinishedRun, explanation: &Explanation) -> Vec<LabReason> {
 
 fn replies(run: &FinishedRun) -> Vec<LabReply> {
     let RunInfo { workload, nodes, .. } = &run.info;
-    let workload = workload_of(run.history.judgement(), workload);
     let words = |event: &Event| truncate(&workload.value_in_words(&event.value), MAX_CHARS);
     let replies = run.history.pairs().map(|(operation, invoked, completed)| {
         let asked = match words(invoked) {

@@ -35,7 +35,7 @@ impl Options {
     /// Whether the flags allow the races of consensus. A race schedules its own requests, so it can't run if the user
     /// has fixed the rate.
     pub(super) fn draws_races(&self) -> bool {
-        self.added().consensus
+        self.consensus
             && self.draws_churn()
             && self.has_partitions()
             && self.nodes.count() >= MIN_NODES
@@ -48,7 +48,7 @@ impl Options {
 
     /// The races in `--races` that the other flags allow. `--faults` replaces them all.
     pub(super) fn runnable_races(&self) -> Vec<NamedRace> {
-        let races = self.added().races.iter().copied();
+        let races = self.races.iter().copied();
         races.filter(|race| !self.has_fault_flag() && self.why_skipped(*race).is_none()).collect()
     }
 
@@ -60,10 +60,10 @@ impl Options {
 
     pub(super) fn check_races(&self) -> Result<(), Error> {
         let is_of_consensus = |race: &NamedRace| matches!(race, NamedRace::Consensus(_));
-        let why = if self.added().races.iter().any(is_of_consensus) && !self.added().churn {
+        let why = if self.races.iter().any(is_of_consensus) && !self.churn {
             "a consensus race in --races has no effect without --churn: add --draw --churn --consensus (with make, DRAW=yes)"
-        } else if self.added().races.contains(&NamedRace::Consensus(SlowElection))
-            && self.added().max_downtime.is_none()
+        } else if self.races.contains(&NamedRace::Consensus(SlowElection))
+            && self.checks.max_downtime.is_none()
             && self.drawing != Drawing::Done
         {
             "the race slow-election only prepares a downtime check: add --max-downtime 400"
@@ -76,7 +76,7 @@ impl Options {
     /// Returns a note for each race in `--races` that other flags keep from running. This is not an error, because
     /// `--races` may be one of a stage's default flags, and the user may have changed the other flags on purpose.
     pub(super) fn notes_on_races(&self) -> Vec<String> {
-        let mut races = self.added().races.clone();
+        let mut races = self.races.clone();
         races.retain(|race| *race != NamedRace::AsWritten);
         if races.is_empty() || self.has_fault_flag() || self.drawing == Drawing::Done {
             vec![]
@@ -108,7 +108,7 @@ impl Options {
     /// One note for all races that are skipped for the same reason.
     fn notes_on_skipped_races(&self) -> Vec<String> {
         let mut skipped: Vec<_> =
-            self.added().races.iter().filter_map(|race| self.why_skipped(*race)).collect();
+            self.races.iter().filter_map(|race| self.why_skipped(*race)).collect();
         skipped.dedup();
         let notes = skipped.chunk_by(|(_, one), (_, other)| one == other).map(|races| {
             let names = joined(races.iter().map(|(name, _)| format!("\"{name}\"")), "and");
@@ -149,7 +149,7 @@ impl Options {
 
     /// Why the flags keep `race` from running, if they do.
     fn obstacle_to_directed(&self, race: DirectedRace) -> Option<String> {
-        let missing = match (race, self.built_in_workload()) {
+        let missing = match (race, self.workload.built_in()) {
             (LaggingConsumers, Some(Kafka)) | (UnusualValues, Some(Echo | TxnRwRegister)) => None,
             (LaggingConsumers, _) => Some("it needs the workload kafka"),
             (UnusualValues, _) => Some("it needs the workload echo or txn-rw-register"),
@@ -169,8 +169,8 @@ impl Options {
     /// Removes what only a simulation can offer. Real processes all read this machine's clock, so they have no skew,
     /// and a stretched partition would take them minutes.
     pub(crate) fn for_processes(mut self) -> Options {
-        self.added_mut().clock_skew = None;
-        for race in &mut self.added_mut().races {
+        self.fault_flags.clock_skew = None;
+        for race in &mut self.races {
             if race.directed() == Some(StretchedPartition) {
                 *race = NamedRace::Directed(QuietPartition);
             }

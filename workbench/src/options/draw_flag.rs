@@ -5,7 +5,7 @@ use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, ValueEnum}
 use world::error::Error;
 
 use super::Options;
-use super::added_flags::LIVENESS_WORKLOADS;
+use super::checks::LIVENESS_WORKLOADS;
 use super::race_flag::NamedRace;
 
 /// Whether each seed randomises its run's options.
@@ -67,7 +67,7 @@ impl Options {
     /// - The flags name or imply `--races as-written`.
     pub(super) fn is_drawing(&self) -> bool {
         let race = NamedRace::AsWritten;
-        self.may_remove_cost_limits() && !self.added().races.contains(&race) && !self.implies(race)
+        self.may_remove_cost_limits() && !self.races.contains(&race) && !self.implies(race)
     }
 
     /// Whether `--draw` may give a seed a run without the limits on costs.
@@ -88,27 +88,26 @@ impl Options {
 
     /// Whether `--draw` produces churn runs. `--churn` is ignored if `--faults` is given.
     pub(super) fn draws_churn(&self) -> bool {
-        self.added().churn && !self.has_fault_flag()
+        self.churn && !self.has_fault_flag()
     }
 
     /// Whether the faults may be so frequent that a correct server answers nothing before the liveness check.
     pub(crate) fn may_prevent_all_service(&self) -> bool {
-        let has_churn =
-            self.added().churn && (self.drawing != Drawing::Off || self.has_fault_flag());
+        let has_churn = self.churn && (self.drawing != Drawing::Off || self.has_fault_flag());
         // The checks find all other faults in the history.
-        let has_only_loss = self.loss > 0.0 && self.nemesis.is_empty();
-        has_churn || (has_only_loss && self.added().liveness.is_some())
+        let has_only_loss = self.network.loss > 0.0 && self.nemesis.is_empty();
+        has_churn || (has_only_loss && self.checks.liveness.is_some())
     }
 
     pub(super) fn check_churn(&self) -> Result<(), Error> {
         let why = if !self.draws_churn() {
             return Ok(());
         } else if !self.supports_liveness() {
-            let workload = self.workload().name();
+            let workload = self.workload.name();
             &format!("--churn is for {LIVENESS_WORKLOADS}, not for {workload}: remove the flag")
         } else if self.nemesis.is_empty() {
             "--churn has no effect without faults: add --nemesis partition,kill"
-        } else if self.added().liveness.is_none() {
+        } else if self.checks.liveness.is_none() {
             "--churn needs --liveness, because a correct server may fail every operation during churn: add --liveness 5"
         } else {
             return Ok(());

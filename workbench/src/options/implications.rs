@@ -11,8 +11,8 @@ type Condition = fn(&Options) -> bool;
 
 const IMPLICATIONS: [(Condition, NamedRace); 3] = [
     (Options::limits_latency, AsWritten),
-    (|options| options.added().write_free_reads, Consensus(StaleLeader)),
-    (|options| options.added().max_disk_overhead.is_some(), Consensus(NeedlessSnapshot)),
+    (|options| options.checks.write_free_reads, Consensus(StaleLeader)),
+    (|options| options.checks.max_disk_overhead.is_some(), Consensus(NeedlessSnapshot)),
 ];
 
 impl Options {

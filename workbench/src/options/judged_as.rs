@@ -43,7 +43,7 @@ impl JudgedAs {
             None if options.may_prevent_all_service() => JudgedAs::Churn,
             _ => JudgedAs::Seed,
         });
-        let has_liveness = rules == JudgedAs::Seed && options.added().liveness.is_some();
+        let has_liveness = rules == JudgedAs::Seed && options.checks.liveness.is_some();
         if has_liveness { JudgedAs::LivenessWithoutChurn } else { rules }
     }
 

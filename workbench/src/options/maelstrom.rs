@@ -2,10 +2,6 @@
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, Error, FromArgMatches};
-use serde::{Serialize, Serializer};
-
-use super::added_flags::AddedFlags;
-use super::{fault_flag, lists, workload_flag};
 
 /// These flags configure SSH access to remote machines.
 const WITH_VALUE: [&str; 3] = ["username", "password", "ssh-private-key"];
@@ -13,18 +9,10 @@ const WITH_VALUE: [&str; 3] = ["username", "password", "ssh-private-key"];
 const SWITCHES: [&str; 4] =
     ["no-ssh", "strict-host-key-checking", "leave-db-running", "logging-json"];
 
-/// The ignored flags that the user passed. This struct also holds the unrelated [`AddedFlags`], because adding a field
-/// to `Options` would break existing programs.
+/// The ignored flags that the user passed.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct MaelstromFlags {
     given: Vec<&'static str>,
-    pub(super) added: AddedFlags,
-}
-
-impl Serialize for MaelstromFlags {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.added.serialize(serializer)
-    }
 }
 
 impl MaelstromFlags {
@@ -38,10 +26,7 @@ impl FromArgMatches for MaelstromFlags {
     fn from_arg_matches(matches: &ArgMatches) -> Result<MaelstromFlags, Error> {
         let is_given = |name: &&str| matches.value_source(name) == Some(ValueSource::CommandLine);
         let given = WITH_VALUE.into_iter().chain(SWITCHES).filter(is_given).collect();
-        let mut added = AddedFlags::from_arg_matches(matches)?;
-        added.has_clock_faults = fault_flag::has_clock(matches);
-        added.custom_workload = workload_flag::custom(matches);
-        Ok(MaelstromFlags { given, added })
+        Ok(MaelstromFlags { given })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {
@@ -54,10 +39,7 @@ impl Args for MaelstromFlags {
     fn augment_args(command: Command) -> Command {
         let flag = |name| Arg::new(name).long(name).hide(true);
         let switch = |name| flag(name).action(ArgAction::SetTrue);
-        AddedFlags::augment_args(command.args([workload_flag::flag(), fault_flag::flag()]))
-            .args(lists::reset_flags())
-            .args(WITH_VALUE.map(flag))
-            .args(SWITCHES.map(switch))
+        command.args(WITH_VALUE.map(flag)).args(SWITCHES.map(switch))
     }
 
     fn augment_args_for_update(command: Command) -> Command {

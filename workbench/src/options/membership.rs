@@ -12,7 +12,7 @@ use super::{Drawing, Options};
 impl Options {
     /// Whether there are spares: nodes that start outside the cluster and are added to it later.
     pub(super) fn has_spares(&self) -> bool {
-        self.added().initial_members.is_some_and(|members| members < self.nodes.count())
+        self.fault_flags.initial_members.is_some_and(|members| members < self.nodes.count())
     }
 
     /// Adds random reconfigurations to `plan`, if there are spare nodes.
@@ -24,12 +24,18 @@ impl Options {
         faults: &[Time],
         seed: u64,
     ) -> Plan {
-        let Some(initial) = self.added().initial_members else { return plan };
-        plan.with_reconfigurations(reconfigurations(draw, initial, faults, self.latency, seed))
+        let Some(initial) = self.fault_flags.initial_members else { return plan };
+        plan.with_reconfigurations(reconfigurations(
+            draw,
+            initial,
+            faults,
+            self.network.latency,
+            seed,
+        ))
     }
 
     pub(super) fn check_membership(&self, scenario: Option<&Scenario>) -> Result<(), Error> {
-        let (initial, nodes) = (self.added().initial_members, self.nodes.count());
+        let (initial, nodes) = (self.fault_flags.initial_members, self.nodes.count());
         let has_steps = scenario.is_some_and(|scenario| !scenario.reconfigurations().is_empty());
         let is_random = scenario.is_none() && self.drawing != Drawing::Done;
         let why = match initial {
@@ -40,7 +46,7 @@ impl Options {
             Some(initial) if initial == nodes && is_random => format!(
                 "--initial-members {initial} leaves no spare node, so the members would never change: raise --node-count"
             ),
-            _ if (initial.is_some() || has_steps) && self.added().max_downtime.is_some() => {
+            _ if (initial.is_some() || has_steps) && self.checks.max_downtime.is_some() => {
                 "--max-downtime needs a cluster whose members don't change: remove the flag"
                     .to_owned()
             }

@@ -61,7 +61,7 @@ impl Options {
             (None, Some(command)) => with_seed_variable(command, seed),
             (None, None) => return self.own_command("test", &[], seed),
         };
-        match (Invocation::read(&command), &self.added().resolved_scenario) {
+        match (Invocation::read(&command), &self.resolved_scenario) {
             (Some(make), Some(path)) => make.with(Variable::Scenario, path).to_string(),
             _ => command,
         }
@@ -71,7 +71,7 @@ impl Options {
     fn own_command(&self, subcommand: &str, switches: &[&str], seed: impl fmt::Display) -> String {
         let typed: Vec<String> = env::args_os().map(|word| word.display().to_string()).collect();
         let mut words = without_flags(typed.iter().map(String::as_str), &[], switches);
-        if let Some(path) = &self.added().resolved_scenario {
+        if let Some(path) = &self.resolved_scenario {
             words = without_flags(words, &["--scenario", "--resolved-scenario"], &[]);
             add_flags(&mut words, &["--scenario", path]);
         }

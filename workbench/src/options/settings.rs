@@ -1,18 +1,29 @@
 //! Converts between a run's flags and the keys of a scenario file, which describes a run in TOML.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use clap::{Arg, Args, Command};
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 use serde_json::Value as Json;
 use world::error::Error;
 use world::plan::scenario::{DEFAULT_SEED, Scenario, ScenarioFile, render};
 
-use crate::options::{Drawing, Options, workload_flag};
+use crate::options::{Drawing, Options};
 
 /// Prepended to other flags so that they can be parsed. `--workload` is the only required flag.
 const ANY_WORKLOAD: [&str; 2] = ["--workload", "echo"];
+
+/// The order of the keys in a saved scenario. Keys that are not listed come last.
+const KEY_ORDER: &str = "
+    workload node-count nodes concurrency
+    latency latency-dist latency-until loss duplicate topology
+    availability strict max-msgs-per-op max-failures excuse-outages max-median-latency max-latency
+    key-count max-writes-per-key max-txn-length min-txn-length consistency-models
+    max-staleness final-reads committed-offsets max-search-steps
+    seed consensus initial-members separate-saves fifo capacity retries
+    must-serve liveness probe-one-node max-disk-overhead write-free-reads max-downtime minority-links
+    no-services max-service-bytes max-bytes-per-op max-key-share
+    recovery-time one-final-reader no-cas read-fraction";
 
 impl Options {
     /// Converts a scenario's keys to flags. Fails with the line number if the scenario or a flag's value is invalid.
@@ -58,17 +69,16 @@ impl Options {
         }
     }
 
-    /// The names and values of the flags that differ from their defaults, in the order of `--help`.
+    /// The names and values of the flags that differ from their defaults, in the order of [`KEY_ORDER`].
     pub(crate) fn settings(&self, seed: u64) -> Vec<(String, String)> {
         let seed = (seed != DEFAULT_SEED).then_some(seed);
         let mut options = Options { seed, ..self.clone() };
         // In a scenario, `--consensus` does just one thing: it adds the rule that reads must find every written key.
         // Omit the flag if it would make no difference.
-        options.added_mut().consensus &= self.requires_keys();
+        options.consensus &= self.requires_keys();
         // A scenario generates no operations. Keep `--read-fraction` only if it makes the checks more lenient.
-        options.added_mut().read_fraction.take_if(|_| !self.is_mostly_reads());
+        options.workload_options.read_fraction.take_if(|_| !self.is_mostly_reads());
         let mut given = values(&options);
-        given.insert(workload_flag::NAME.into(), self.workload().name().into());
         let settings = keys().into_iter().filter_map(|flag| {
             let (name, value) = given.remove_entry(flag.get_long()?)?;
             let is_default = flag.get_default_values().iter().any(|default| *default == *value);
@@ -85,10 +95,12 @@ fn keys() -> Vec<Arg> {
     let options = Options::parse(ANY_WORKLOAD).ok().map(serde_json::to_value);
     let Some(Ok(Json::Object(names))) = options else { return vec![] };
     let is_key = |flag: &&Arg| flag.get_long().is_some_and(|name| names.contains_key(name));
-    let keys = command.get_arguments().filter(is_key).cloned();
-    let (workload, others): (Vec<_>, _) =
-        keys.partition(|flag| flag.get_id() == workload_flag::NAME);
-    [workload, others].concat()
+    let mut keys: Vec<Arg> = command.get_arguments().filter(is_key).cloned().collect();
+    keys.sort_by_cached_key(|flag| {
+        let position = KEY_ORDER.split_whitespace().position(|key| Some(key) == flag.get_long());
+        position.unwrap_or(usize::MAX)
+    });
+    keys
 }
 
 /// Like [`values`], but without the switches that are off.
@@ -122,19 +134,10 @@ fn word(value: &Json) -> Option<String> {
     }
 }
 
-pub(super) fn in_millis<S: Serializer>(time: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
-    time.as_millis().serialize(serializer)
-}
-
-pub(super) fn in_seconds<S: Serializer>(
-    time: &Option<Duration>,
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    time.map(|time| time.as_secs_f64()).serialize(serializer)
-}
-
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
     #[test]
@@ -164,7 +167,7 @@ mod tests {
         for latency in ["100", "1_00", "0x64", "0o144", "0b1100100"] {
             let file = format!("workload = 'echo'\nlatency = {latency}");
             let read = Options::of_scenario(ScenarioFile::new("file", file)).unwrap();
-            assert_eq!(read.latency, Duration::from_millis(100), "{latency}");
+            assert_eq!(read.network.latency, Duration::from_millis(100), "{latency}");
         }
     }
 }

@@ -33,7 +33,7 @@ pub(crate) fn render_summary(
     let caveats: String = caveats.collect();
     let heading = if caveats.is_empty() { "" } else { "\nThis run may mislead\n" };
     let explanation = explanation.in_words(&info.partitions);
-    let notes = notes_on_run(info, Some(results), history);
+    let notes = notes_on_run(info, Some(results));
     let notes: String = notes.iter().map(|note| format!("\n{}", wrap("", "", note))).collect();
     let verdict = results.verdict.last_line();
     format!(

@@ -27,8 +27,8 @@ use world::record::steady_state::{
     DiskSizes, DiskWrites, DowntimeWindow, Measurement, STEADY_STATE,
 };
 use world::time::Time;
+use world::workload::AnyWorkload;
 use world::workload::WorkloadKind;
-use world::workload::custom::PLACEHOLDER;
 
 use super::upgrade;
 use crate::custom::registry::intern;
@@ -80,7 +80,7 @@ struct StoredEvent<'a> {
 pub fn read_stored_history(
     store: &Store,
     nodes: &NodeNames,
-    workload: WorkloadKind,
+    workload: AnyWorkload,
 ) -> Result<History, Error> {
     upgrade::history(store, |file| read_history(file, nodes, workload))
 }
@@ -89,23 +89,22 @@ pub fn read_stored_history(
 pub fn read_history(
     file: impl BufRead,
     nodes: &NodeNames,
-    workload: WorkloadKind,
+    workload: AnyWorkload,
 ) -> io::Result<History> {
+    if workload.is_custom() {
+        // The workload's operations may have changed since the run, so accept any name.
+        return read_events(file, nodes, workload, &|name| Some(intern(name)));
+    }
     let operations = || WorkloadKind::value_variants().iter().flat_map(|kind| kind.operations());
     let known = |name: &str| NEMESIS.iter().chain(operations()).copied().find(|f| *f == name);
     read_events(file, nodes, workload, &known)
-}
-
-/// Like [`read_history`], for a custom workload, whose operations may have any names.
-pub(super) fn read_custom_history(file: impl BufRead, nodes: &NodeNames) -> io::Result<History> {
-    read_events(file, nodes, PLACEHOLDER, &|name| Some(intern(name)))
 }
 
 /// `operation` converts the name of an operation or a fault to a `&'static str`, or returns `None` if it is unknown.
 fn read_events(
     mut file: impl BufRead,
     nodes: &NodeNames,
-    workload: WorkloadKind,
+    workload: AnyWorkload,
     operation: &dyn Fn(&str) -> Option<&'static str>,
 ) -> io::Result<History> {
     let mut history = History::new();
@@ -129,7 +128,7 @@ impl StoredEvent<'_> {
         f: &'static str,
         open: &mut IndexMap<u64, OperationId>,
         nodes: &NodeNames,
-        workload: WorkloadKind,
+        workload: AnyWorkload,
     ) -> Option<()> {
         let value = || match self.value {
             Some(value) => JsonValue::read(value).ok().map(Value::from),

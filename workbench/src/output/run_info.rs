@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use workbench_make::Invocation;
-use world::checker::{Availability, Targets, Verdict};
+use world::checker::{Availability, CheckFlags, Targets, Verdict};
 use world::error::Error;
 use world::names::NodeNames;
 use world::record::history::History;
@@ -12,10 +12,11 @@ use world::record::outages::{Outage, OutageKind, outages};
 use world::record::partitions::PartitionRecord;
 use world::record::recording::Recording;
 use world::time::Time;
-use world::workload::{Input, Results, WorkloadKind, WorkloadOptions};
+use world::workload::{AnyWorkload, Input, Results, WorkloadOptions};
 
+use super::format::WithFormat;
 use super::panics::panics_in_activity;
-use super::{custom_name, upgrade};
+use super::{stored_workload, upgrade};
 use crate::options::{JudgedAs, NamedRace, Options};
 use crate::store::{RUN, Store};
 
@@ -23,8 +24,9 @@ use crate::store::{RUN, Store};
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct RunInfo {
-    /// The built-in workload, or a placeholder if the run used a custom workload.
-    pub workload: WorkloadKind,
+    /// The workload.
+    #[serde(flatten, with = "stored_workload")]
+    pub workload: AnyWorkload,
     /// A one-line description of the run.
     pub introduction: String,
     /// The command that reproduces the run.
@@ -43,6 +45,9 @@ pub struct RunInfo {
     /// The run's targets, such as limits on messages and latency.
     #[serde(default)]
     pub targets: Targets,
+    /// The flags of the optional checks.
+    #[serde(default)]
+    pub checks: CheckFlags,
     /// The flags that only some workloads take.
     #[serde(default)]
     pub workload_options: WorkloadOptions,
@@ -107,6 +112,7 @@ impl RunInfo {
             strict: options.strict,
             needs_evidence: options.strict,
             targets: options.targets,
+            checks: options.checks,
             workload_options: options.workload_options.clone(),
             outcome,
             caveats: vec![],
@@ -127,13 +133,12 @@ impl RunInfo {
 
     /// Reads a stored run's `run.json`. Fails if it is unreadable or malformed.
     pub fn read(store: &Store) -> Result<RunInfo, Error> {
-        let parsed = custom_name::read(upgrade::run(store)?);
-        parsed.map(|(info, _)| info).map_err(|error| store.unreadable(RUN, error))
+        serde_json::from_value(upgrade::run(store)?).map_err(|error| store.unreadable(RUN, error))
     }
 
-    /// Writes `run.json`. `custom` is the workload's name, unless it is built in.
-    pub(crate) fn write(&self, custom: Option<&str>, store: &Store) -> Result<(), Error> {
-        custom_name::write(store, RUN, self, custom)
+    /// Writes `run.json`.
+    pub(crate) fn write(&self, store: &Store) -> Result<(), Error> {
+        store.write_pretty(RUN, &WithFormat::new(self))
     }
 
     /// Checks the run's history by the rules that apply to this run.
@@ -170,6 +175,7 @@ impl RunInfo {
             strict: self.strict,
             needs_evidence: self.needs_evidence,
             targets: self.targets,
+            checks: self.checks,
             options: &self.workload_options,
         }
     }

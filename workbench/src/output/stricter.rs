@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 
 use world::checker::Finding;
-use world::record::history::History;
 use world::workload::{Results, WorkloadKind, WorkloadOptions};
 
 use super::run_info::{RunInfo, RunOutcome};
@@ -100,11 +99,7 @@ impl FailedRun<'_> {
 }
 
 /// The notes on a single run. `results` is `None` if it has no verdict.
-pub(crate) fn notes_on_run(
-    info: &RunInfo,
-    results: Option<&Results>,
-    history: &History,
-) -> Vec<String> {
+pub(crate) fn notes_on_run(info: &RunInfo, results: Option<&Results>) -> Vec<String> {
     if info.outcome == RunOutcome::Valid {
         return vec![];
     }
@@ -112,7 +107,7 @@ pub(crate) fn notes_on_run(
     let run = FailedRun {
         race: info.race,
         is_strict: info.strict,
-        workload: history.judgement().is_none().then_some(info.workload),
+        workload: info.workload.built_in(),
         workload_options: &info.workload_options,
         failure: results.and_then(Results::deciding_finding).map(|finding| finding.0),
         findings: findings.iter().map(|finding| finding.0).collect(),
@@ -129,7 +124,7 @@ pub(crate) fn notes_on_seed(options: &Options, outcome: &SeedOutcome) -> Vec<Str
     let run = FailedRun {
         race: options.race(),
         is_strict: options.strict,
-        workload: options.built_in_workload(),
+        workload: options.workload.built_in(),
         workload_options: &options.workload_options,
         failure: outcome.failure.as_deref().filter(|_| outcome.is_measured()),
         findings: outcome.findings.iter().map(String::as_str).collect(),

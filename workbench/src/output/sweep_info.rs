@@ -5,12 +5,13 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 use workbench_make::Invocation;
 use world::error::Error;
-use world::workload::{Workload, WorkloadKind};
+use world::workload::AnyWorkload;
 
+use super::format::WithFormat;
 use super::stricter::NotesBySeed;
 pub use super::sweep_numbers::{Spread, SweepNumbers};
 pub(crate) use super::upgrade_sweep::read_outcomes;
-use super::{custom_name, upgrade_sweep};
+use super::{stored_workload, upgrade_sweep};
 use crate::options::Options;
 use crate::store::{SWEEP, Store};
 
@@ -21,10 +22,9 @@ const ANY_SEED: &str = "@seed@";
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct SweepInfo {
-    /// The built-in workload, or a placeholder if the workload is a custom one.
-    pub workload: WorkloadKind,
-    #[serde(skip)]
-    custom_workload: Option<String>,
+    /// The workload.
+    #[serde(flatten, with = "stored_workload")]
+    pub workload: AnyWorkload,
     /// A one-line description that applies to all the runs.
     pub introduction: String,
     /// The command that reproduces one of the sweep's runs, with [`ANY_SEED`] in place of the seed.
@@ -51,7 +51,6 @@ impl SweepInfo {
     pub fn new(options: &Options, seeds: &Range<u64>, numbers: SweepNumbers) -> SweepInfo {
         SweepInfo {
             workload: options.workload,
-            custom_workload: options.added().custom_workload.map(|custom| custom.name().to_owned()),
             introduction: options.introduction(),
             reproduce: options.reproduce(ANY_SEED),
             first_seed: seeds.start,
@@ -65,18 +64,12 @@ impl SweepInfo {
 
     /// Reads a stored sweep's `sweep.json`. Fails if it is unreadable or malformed.
     pub fn read(store: &Store) -> Result<SweepInfo, Error> {
-        let parsed = custom_name::read(upgrade_sweep::sweep(store)?);
-        let (info, custom_workload) = parsed.map_err(|error| store.unreadable(SWEEP, error))?;
-        Ok(SweepInfo { custom_workload, ..info })
+        serde_json::from_value(upgrade_sweep::sweep(store)?)
+            .map_err(|error| store.unreadable(SWEEP, error))
     }
 
     pub(crate) fn write(&self, store: &Store) -> Result<(), Error> {
-        custom_name::write(store, SWEEP, self, self.custom_workload.as_deref())
-    }
-
-    /// The name of the workload, whether it is built in or custom.
-    pub fn workload_name(&self) -> &str {
-        self.custom_workload.as_deref().unwrap_or(self.workload.name())
+        store.write_pretty(SWEEP, &WithFormat::new(self))
     }
 
     /// The sweep's title, which names its stage and challenge. `None` unless `make` started the sweep.

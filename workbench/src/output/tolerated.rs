@@ -49,12 +49,12 @@ pub(crate) fn avoidable_reply<'a>(
     options: &Options,
     history: &'a History,
 ) -> Option<&'a ReplyToClosedClient> {
-    options.built_in_workload()?;
+    options.workload.built_in()?;
     let reply = history.reply_to_closed_client()?;
     let is_late = matches!(reply, ReplyToClosedClient::AfterTimeout { .. });
     let has_other_faults = !outages(history).is_empty()
-        || options.loss > 0.0
-        || options.latency_dist == Some(Distribution::Spiky)
-        || options.added().capacity.is_some();
+        || options.network.loss > 0.0
+        || options.network.latency_dist == Some(Distribution::Spiky)
+        || options.network.capacity.is_some();
     if is_late && has_other_faults { None } else { Some(reply) }
 }

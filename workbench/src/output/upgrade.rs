@@ -333,7 +333,8 @@ mod tests {
 "#;
         let (_folder, store) = store("make run SEED=1", &json!({}), history);
         let history =
-            read_stored_history(&store, &NodeNames::numbered(11), WorkloadKind::Broadcast).unwrap();
+            read_stored_history(&store, &NodeNames::numbered(11), WorkloadKind::Broadcast.into())
+                .unwrap();
         let Value::Set(read) = &history.events()[3].value else { panic!("{history:?}") };
         assert_eq!((read.issued().count_ones(..), read.others().len()), (1, 2));
         let failure = history.events()[1].failure.as_ref().unwrap();

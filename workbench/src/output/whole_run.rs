@@ -1,18 +1,15 @@
 //! Loads a whole stored run before anything is rendered. A damaged run then causes an error instead of partial output.
 
-use serde::de::IgnoredAny;
 use world::checker::Finding;
 use world::error::Error;
 use world::json::file::{expect, read_value};
 use world::record::history::History;
 use world::record::journal::count_messages;
-use world::record::judgement::Judgement;
 
-use super::reread::{read_custom_history, read_stored_history};
+use super::reread::read_stored_history;
 use super::run_info::RunInfo;
 use super::run_numbers::RunNumbers;
-use super::{custom_name, upgrade};
-use crate::store::{JUDGEMENT, RUN, Store};
+use crate::store::{JUDGEMENT, Store};
 
 /// The file that stores the run's first conflict, if any. Nodes log *claims*, such as "the leader of term 2 is n1". Two
 /// claims conflict if they give different values for the same key.
@@ -24,11 +21,9 @@ pub(crate) const CONFLICT: &str = "conflict.json";
 /// with the total in `run.json` or `summary.json`.
 pub fn read_whole_run(store: &Store) -> Result<(RunInfo, History), Error> {
     let info = read_with_whole_journal(store)?;
-    let judgement = read_judgement(store)?;
-    let history = match &judgement {
-        Some(_) => store.read("history.json", |file| read_custom_history(file, &info.nodes))?,
-        None => read_stored_history(store, &info.nodes, info.workload)?,
-    };
+    let judgement =
+        info.workload.is_custom().then(|| store.read(JUDGEMENT, read_value)).transpose()?;
+    let history = read_stored_history(store, &info.nodes, info.workload)?;
     let mut has_conflict = store.has(CONFLICT);
     // Skip the comparison with `summary.json` if that file is damaged or missing. A run without a verdict has no
     // summary.
@@ -40,13 +35,6 @@ pub fn read_whole_run(store: &Store) -> Result<(RunInfo, History), Error> {
     }
     let conflict = has_conflict.then(|| store.read(CONFLICT, read_value));
     Ok((info, history.with_conflict(conflict.transpose()?).with_judgement(judgement)))
-}
-
-/// Reads the result of a custom workload's checker. Returns `None` if the run's workload is built in.
-pub(crate) fn read_judgement(store: &Store) -> Result<Option<Judgement>, Error> {
-    let parsed = custom_name::read::<IgnoredAny>(upgrade::run(store)?);
-    let (_, custom) = parsed.map_err(|error| store.unreadable(RUN, error))?;
-    custom.map(|_| store.read(JUDGEMENT, read_value)).transpose()
 }
 
 /// Like [`read_whole_run`], but without the history.

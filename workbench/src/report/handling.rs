@@ -31,7 +31,7 @@ impl HandlingOrder {
         messages.retain(|message| !message.duplicate);
         messages.sort_by_key(|message| (message.sent, message.id));
 
-        let add = window.workload().values();
+        let add = window.info.workload.values();
         let is_add = |request: &Message| {
             request.src.is_client() && add.is_some_and(|add| add.value_in(&request.body).is_some())
         };

@@ -6,7 +6,7 @@ use world::record::journal::Fate;
 use world::record::message::MessageRef;
 use world::record::propagation::Propagation;
 use world::time::Time;
-use world::workload::WorkloadKind;
+use world::workload::AnyWorkload;
 
 use crate::output::run_info::RunInfo;
 use crate::report::message_window::Volume;
@@ -24,7 +24,7 @@ pub struct Series {
 /// A run's message statistics. They take little memory, even for a long run.
 #[derive(Debug, Clone)]
 pub struct Traffic {
-    workload: WorkloadKind,
+    workload: AnyWorkload,
     /// The length of each time interval, in seconds.
     pub stretch: f64,
     /// Messages sent.

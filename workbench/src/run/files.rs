@@ -32,8 +32,7 @@ impl FinishedRun<'_> {
         if let events @ [_, ..] = membership_events(history).as_slice() {
             store.write_pretty(MEMBERSHIP, &events)?;
         }
-        let custom = history.judgement().map(|judgement| judgement.workload.as_str());
-        info.write(custom, store)
+        info.write(store)
     }
 
     /// Writes the results and their explanation, if the run has a verdict.

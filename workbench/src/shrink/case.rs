@@ -38,7 +38,7 @@ impl Case {
         let mut options = Options { drawing: Drawing::Off, ..options.for_seed(seed) };
         let scenario = options.whole_plan(seed)?;
         // Shrinking removes operations, so the fraction of reads no longer describes the run.
-        options.added_mut().read_fraction = None;
+        options.workload_options.read_fraction = None;
         Ok(Case { options, seed, scenario })
     }
 
@@ -109,7 +109,7 @@ impl Case {
             Action::Operation { .. } | Action::Heal | Action::Nodes(_) => None,
         });
         started.enumerate().for_each(|(number, partition)| partition.number = number);
-        let handing_over = self.options.workload().values().map(|values| values.f);
+        let handing_over = self.options.workload.values().map(|values| values.f);
         let values = steps.iter_mut().filter_map(|step| match &mut step.action {
             Action::Operation { f, value, .. } if Some(*f) == handing_over => Some(value),
             _ => None,
@@ -174,7 +174,7 @@ impl Case {
     /// nodes or without initial members. Also returns `None` unless every operation is assigned to a fixed node.
     pub fn without_node(&self, gone: usize) -> Option<Case> {
         let removal = NodeRemoval { gone, nodes_left: self.options.nodes.count() - 1 };
-        let initial_members = self.options.added().initial_members;
+        let initial_members = self.options.fault_flags.initial_members;
         let initial_members =
             initial_members.map(|count| if gone < count { count - 1 } else { count });
         if removal.nodes_left == 0 || initial_members == Some(0) || self.has_unpinned_operations() {
@@ -186,7 +186,7 @@ impl Case {
         let steps = timeline.filter_map(|step| removal.renumber_step(step, &nodes));
         let mut case = self.with_message_faults_after(removal).with_timeline(steps);
         case.rename_nodes(nodes, |node| removal.new_index_or_heir(node));
-        case.options.added_mut().initial_members = initial_members;
+        case.options.fault_flags.initial_members = initial_members;
 
         // `final_order` lists workers. Worker i usually belongs to node i, so workers are renumbered like nodes.
         if let Some(order) = &mut case.scenario.final_order {
@@ -282,7 +282,7 @@ impl Case {
     /// `renumbered` maps a node's old index to its new one.
     fn rename_nodes(&mut self, nodes: NodeNames, renumbered: impl Fn(usize) -> usize) {
         let old = std::mem::replace(&mut self.options.nodes, nodes);
-        let is_custom = self.options.built_in_workload().is_none();
+        let is_custom = self.options.workload.is_custom();
         let values = self.scenario.steps.iter_mut().filter_map(|step| match &mut step.action {
             Action::Operation { value, .. } if is_custom => value.as_mut(),
             _ => None,
@@ -305,7 +305,7 @@ impl Case {
     /// Turns random loss and duplication off, and adds these message faults instead.
     pub fn with_faults_by_name(&self, faults: MessageFaults) -> Case {
         let mut case = self.with_faults(self.scenario.faults.iter().chain(faults.iter()));
-        (case.options.loss, case.options.duplicate) = (0.0, 0.0);
+        (case.options.network.loss, case.options.network.duplicate) = (0.0, 0.0);
         case
     }
 

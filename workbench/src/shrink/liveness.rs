@@ -52,7 +52,7 @@ impl Case {
         let mut case = self.clone();
         // Without faults, `--must-serve every-node` implies this limit, which must remain.
         if failure == FailureKind::Found(Finding::FAILURES)
-            && self.options.built_in_workload().is_some_and(|workload| !workload.may_elect_leader())
+            && self.options.workload.built_in().is_some_and(|workload| !workload.may_elect_leader())
             && ServingRecord::find(history).is_some_and(|(_, record)| {
                 record.is_fault_free && record.must_serve == MustServe::EveryNode
             })
@@ -60,7 +60,7 @@ impl Case {
             case.options.targets.max_failures = Some(0);
         }
         case.options
-            .added_mut()
+            .checks
             .must_serve
             .take_if(|_| failure != FailureKind::Found(Finding::NOT_SERVING));
         let (FailureKind::Found(finding), true) = (failure, failure.is_after_faults()) else {
@@ -68,7 +68,7 @@ impl Case {
             return as_steps.or((case.options != self.options).then_some(case));
         };
         // Set the kind of link failure explicitly, so that the scenario file records it.
-        case.options.added_mut().minority_links =
+        case.options.checks.minority_links =
             self.options.downtime_check(self.seed).map(|check| check.links());
         // The check for write-free reads reports `NO_PROGRESS` if no read succeeds. In that case, keep the check.
         let has_rejected_reads =
@@ -149,7 +149,7 @@ impl Case {
     /// shrinking lengthened an outage, that server's requests would fail, which looks like the original bug.
     pub(super) fn max_outage(&self, failure: FailureKind) -> Option<Duration> {
         let applies = failure == FailureKind::Found(Finding::FAILURES)
-            && self.options.added().liveness.is_some();
+            && self.options.checks.liveness.is_some();
         applies.then(|| self.longest_outage())
     }
 
@@ -168,7 +168,7 @@ impl Case {
                 }
             }
         }
-        let end = self.options.added().liveness.map(|_| self.scenario.end());
+        let end = self.options.checks.liveness.map(|_| self.scenario.end());
         let unfinished =
             since.into_values().map(|start| end.map_or(Duration::MAX, |end| end.since(start)));
         unfinished.fold(longest, Duration::max)
@@ -177,7 +177,7 @@ impl Case {
     /// Whether the liveness check makes the only partitions. A correct server may then rely on getting no request while
     /// it is isolated. For example, the primary of an asynchronous backup would acknowledge a write that is then lost.
     pub(super) fn is_partitioned_only_by_checks(&self) -> bool {
-        self.options.added().liveness.is_some() && self.split_off(FaultKind::Partition).0.is_empty()
+        self.options.checks.liveness.is_some() && self.split_off(FaultKind::Partition).0.is_empty()
     }
 
     /// Whether a request may go to a node that can't reach any other node.
@@ -203,7 +203,7 @@ impl Case {
 
     /// Whether the case has a downtime check, but too few nodes to cut off a minority.
     pub(super) fn is_missing_a_minority(&self) -> bool {
-        self.options.added().max_downtime.is_some() && self.options.nodes.count() < MIN_NODES
+        self.options.checks.max_downtime.is_some() && self.options.nodes.count() < MIN_NODES
     }
 
     /// Whether shrinking has changed the `original` case so much that even a correct server could fail the liveness
@@ -215,7 +215,7 @@ impl Case {
 
     fn has_latency_after_faults(&self) -> bool {
         let main_phase = self.scenario.end().since(Time::ZERO);
-        !self.options.latency.is_zero()
-            && self.options.latency_until.is_none_or(|until| until > main_phase)
+        !self.options.network.latency.is_zero()
+            && self.options.network.latency_until.is_none_or(|until| until > main_phase)
     }
 }

@@ -90,7 +90,7 @@ impl Judge for Simulator<'_> {
 /// Each entry of `delays` identifies a message by its link and send time, and sets that message's latency.
 pub fn attempt(program: &Program, case: &Case, delays: &[Delay], work: &mut u64) -> Attempt {
     let Case { options, seed, scenario } = case;
-    let mut plan = options.complete_plan(Plan::written(scenario, options.workers(), *seed), *seed);
+    let mut plan = Plan::written(scenario, options.workers(), *seed);
     plan.delays = Some(delays.to_vec());
     let turns = Arc::new(AtomicU64::new(0));
     let program = program.counting_turns(turns.clone());

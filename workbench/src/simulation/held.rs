@@ -16,7 +16,7 @@ use serde_json::value::{RawValue, to_raw_value};
 use world::error::Error;
 use world::record::history::{History, Kind};
 use world::record::states::{StateKind, Track, UNKNOWN};
-use world::workload::WorkloadKind;
+use world::workload::AnyWorkload;
 use world::workload::contents::{Contents, read_requests};
 
 use super::caveat::{Caveat, compare, repeat};
@@ -82,7 +82,7 @@ fn reads_wait(history: &History) -> bool {
 }
 
 /// Derives a node's contents over time from its replies to probes. The contents are unknown while any probe fails.
-fn held(workload: WorkloadKind, requests: &[Box<RawValue>], replies: &Track) -> Track {
+fn held(workload: AnyWorkload, requests: &[Box<RawValue>], replies: &Track) -> Track {
     let (mut held, mut contents) = (Track::default(), Contents::default());
     for (time, replies) in replies.changes() {
         let replies: Vec<&RawValue> = replies.parse().unwrap_or_default();

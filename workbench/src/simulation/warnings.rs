@@ -128,8 +128,8 @@ pub(crate) fn advice_for_stall(error: &str, command: &str) -> String {
 /// may use services, so this function returns `None` for it. `--max-service-bytes` allows services too.
 pub fn remark_on_service_call(options: &Options) -> Option<String> {
     let may_be_atomic_commit = options.targets.excuse_outages || options.scenario.is_some();
-    let is_about_consensus = options.added().churn || !may_be_atomic_commit;
-    let liveness = options.added().liveness.filter(|_| options.added().max_service_bytes.is_none());
+    let is_about_consensus = options.churn || !may_be_atomic_commit;
+    let liveness = options.checks.liveness.filter(|_| options.checks.max_service_bytes.is_none());
     liveness.filter(|_| is_about_consensus).map(|_| SERVICE.to_owned())
 }
 

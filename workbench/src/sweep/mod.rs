@@ -172,7 +172,7 @@ fn findings_for_sweep(options: &Options, results: &Results) -> Vec<&'static str>
     }
     let has_key_share = results.targets.iter().any(|target| target.name == HOT_KEY);
     let is_untested = is_valid && findings.contains(&Finding::UNTESTED.name());
-    if is_untested && options.added().max_key_share.is_some() && !has_key_share {
+    if is_untested && options.checks.max_key_share.is_some() && !has_key_share {
         findings.push(UNMEASURED_KEY_SHARE);
     }
     findings

@@ -12,7 +12,7 @@ use crate::checks::run::{Run, nodes};
 
 fn text(history: &History) -> String {
     let mut out = vec![];
-    write_text(history, WorkloadKind::Broadcast, &mut out).unwrap();
+    write_text(history, WorkloadKind::Broadcast.into(), &mut out).unwrap();
     String::from_utf8(out).unwrap()
 }
 
@@ -80,7 +80,8 @@ fn a_history_is_read_back_as_it_was_written() {
     ];
     for run in runs {
         let written = json_text(&run.history);
-        let read = read_history(written.as_bytes(), &nodes(), WorkloadKind::Broadcast).unwrap();
+        let read =
+            read_history(written.as_bytes(), &nodes(), WorkloadKind::Broadcast.into()).unwrap();
         assert_eq!(json_text(&read), written);
         assert_eq!(text(&read), text(&run.history));
         assert_eq!(read.operations(), run.history.operations());
@@ -97,7 +98,8 @@ fn malformed_histories_are_rejected() {
         r#""type":"ok","process":0,"f":"read","value":[1],"node":"n0""#,
     ] {
         let refused =
-            read_history(event(fields).as_bytes(), &nodes(), WorkloadKind::Broadcast).unwrap_err();
+            read_history(event(fields).as_bytes(), &nodes(), WorkloadKind::Broadcast.into())
+                .unwrap_err();
         assert!(refused.to_string().contains("no event of a history"), "{refused}");
     }
 }

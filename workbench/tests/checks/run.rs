@@ -157,7 +157,7 @@ impl Run {
 
     fn check_with(&self, check: fn(&Input) -> Results, workload: WorkloadKind) -> Results {
         check(&Input {
-            workload,
+            workload: workload.into(),
             nodes: &nodes(),
             history: &self.history,
             traffic: &self.traffic,
@@ -167,6 +167,7 @@ impl Run {
             strict: self.strict,
             needs_evidence: self.strict,
             targets: self.targets,
+            checks: Default::default(),
             options: &self.options,
         })
     }

@@ -13,7 +13,7 @@ use workbench::{Stage, Verdict};
 use world::record::history::{self as record, Failure, Kind, Value};
 use world::record::judgement::Judgement;
 use world::time::Time;
-use world::workload::{WorkloadResults, lin_kv};
+use world::workload::{AnyWorkload, WorkloadResults, lin_kv};
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
@@ -150,7 +150,7 @@ fn histories(
 fn judge<W: Workload>(flags: &str) -> Box<dyn Fn(&record::History) -> Judgement> {
     let _ = Stage::with_flags("", "").with_workload::<W>();
     let options: Options = format!("-w {} {flags}", W::NAME).parse().unwrap();
-    let workload = options.plan(1).unwrap().custom_workload.unwrap();
+    let AnyWorkload::Custom(workload) = options.workload else { panic!("a custom workload") };
     Box::new(move |history| {
         Judgement::new("", workload.judge(history, &options.nodes, &options.workload_options))
     })

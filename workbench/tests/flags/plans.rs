@@ -40,10 +40,13 @@ fn seeds_vary_the_cluster_the_time_scale_and_the_network() {
         values(flags, |options| options.nemesis_interval().as_millis()),
         [200, 600, 700, 2100]
     );
-    assert_eq!(values(flags, |options| options.latency.as_millis()), [5, 15, 30, 50, 90, 150]);
-    assert_eq!(values(flags, |options| options.duplicate.to_string()), ["0", "0.2"]);
     assert_eq!(
-        values("--nemesis partition --draw", |options| options.duplicate.to_string()),
+        values(flags, |options| options.network.latency.as_millis()),
+        [5, 15, 30, 50, 90, 150]
+    );
+    assert_eq!(values(flags, |options| options.network.duplicate.to_string()), ["0", "0.2"]);
+    assert_eq!(
+        values("--nemesis partition --draw", |options| options.network.duplicate.to_string()),
         ["0"]
     );
 }
@@ -130,7 +133,7 @@ fn churn_has_no_effect_without_draw_or_with_faults() {
 #[test]
 fn a_byte_limit_applies_only_to_the_seed_that_runs_the_unchanged_challenge() {
     let limited = chosen("--nemesis partition --max-bytes-per-op 9 --draw")
-        .filter(|(options, seed)| options.plan(*seed).unwrap().max_bytes_per_op.is_some());
+        .filter(|(options, _)| options.checks.max_bytes_per_op.is_some());
     let limited: Vec<_> =
         limited.map(|(options, seed)| (seed, options.time_limit.as_secs())).collect();
     assert_eq!(limited, [(5, 20)]);
@@ -170,7 +173,7 @@ fn the_consensus_challenges_have_churn_with_their_own_kinds_of_fault() {
         options.check().unwrap();
         assert!(options.for_seed(1).introduction().contains("churn"), "{name}");
         assert_eq!(
-            (options.has_node_faults(), options.duplicate > 0.0),
+            (options.has_node_faults(), options.network.duplicate > 0.0),
             (has_kills, has_duplicates),
             "{name}"
         );

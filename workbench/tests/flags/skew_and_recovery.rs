@@ -36,7 +36,10 @@ fn clock_faults_replace_skew() {
 
 #[test]
 fn the_final_reads_follow_the_recovery_time() {
-    let final_time = |flags| options(flags).plan(1).unwrap().final_time(Time::from_millis(3_000));
+    let final_time = |flags| {
+        let options = options(flags);
+        options.run_settings().final_time(&options.plan(1).unwrap(), Time::from_millis(3_000))
+    };
     assert_eq!(final_time(""), Time::from_millis(13_000));
     assert_eq!(final_time("--recovery-time 0.5"), Time::from_millis(3_500));
 }

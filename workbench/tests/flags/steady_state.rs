@@ -224,7 +224,7 @@ fn one_churn_seed_in_three_checks_downtime_unless_the_flag_is_fixed() {
     let checks = |more: &str| {
         let options: Options = churn(more).parse().unwrap();
         let plan = |seed| options.for_seed(seed).plan(seed).unwrap();
-        (1..=60).filter_map(|seed| Some(plan(seed).downtime?.links())).collect::<Vec<_>>()
+        (1..=60).filter_map(|seed| Some(options.downtime_check(seed)?.links())).collect::<Vec<_>>()
     };
     // Half of these twenty seeds are races.
     assert_eq!(checks("").len(), 10);

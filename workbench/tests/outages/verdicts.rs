@@ -164,7 +164,7 @@ fn with_any_faults_each_seed_chooses_a_mix_that_its_scenario_reproduces() {
     let mix = |seed| {
         let drawn = any.for_seed(seed);
         assert_eq!(drawn.for_seed(seed), drawn);
-        format!("{:?}", (drawn.nemesis, drawn.loss > 0.0, drawn.duplicate > 0.0))
+        format!("{:?}", (drawn.nemesis, drawn.network.loss > 0.0, drawn.network.duplicate > 0.0))
     };
     assert_eq!((1..=300).map(mix).collect::<BTreeSet<_>>().len(), 31);
     for seed in 1..=10 {

@@ -54,7 +54,9 @@ fn five_seeds_of_every_workload_give_the_same_journal_history_and_results() {
                 "-w {workload} --node-count 3 --concurrency 2n --rate 50 --time-limit 3 {faults} --strict=false"
             );
             let options: Options = flags.parse().unwrap();
-            let run = |seed| judge_run(chance::nodes(options.workload, seed), &options, seed);
+            let run = |seed| {
+                judge_run(chance::nodes(options.workload.built_in().unwrap(), seed), &options, seed)
+            };
             let runs: Vec<JudgedRun> = (1..=5).map(|seed| run(seed).unwrap()).collect();
             lines.push(format!("{workload} {name} journal{}", hashes(&runs, journal)));
             lines.push(format!("{workload} {name} history{}", hashes(&runs, history)));

@@ -12,15 +12,11 @@ use crate::names::NodeNames;
 use crate::record::history::{Event, Failure, History, Process, Value};
 use crate::record::jepsen::error;
 use crate::record::value_set::ValueSet;
-use crate::workload::WorkloadKind;
+use crate::workload::AnyWorkload;
 
 /// Writes `history.txt`, one event per line: process, type, operation name (`f`), value and any error, separated by
 /// tabs. Values are in the workload's EDN format.
-pub fn write_text(
-    history: &History,
-    workload: WorkloadKind,
-    out: &mut dyn Write,
-) -> io::Result<()> {
+pub fn write_text(history: &History, workload: AnyWorkload, out: &mut dyn Write) -> io::Result<()> {
     let out = &mut BufWriter::new(out);
     for event in history.events() {
         let (process, kind, f) = (event.process, event.kind.name(), event.f);

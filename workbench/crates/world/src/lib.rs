@@ -4,6 +4,7 @@
 #![warn(missing_docs)]
 
 pub mod checker;
+pub mod choices;
 pub mod clock;
 pub mod compact;
 pub mod edn;

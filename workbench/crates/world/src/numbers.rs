@@ -1,9 +1,11 @@
-//! Parsers for numeric flags, and their limits.
+//! Parses numeric flags within their limits, and serialises durations in the units of their flags.
 
 use std::fmt::Display;
 use std::ops::RangeInclusive;
 use std::str::FromStr;
 use std::time::Duration;
+
+use serde::{Serialize, Serializer};
 
 /// About 11 days: longer than any run, but too short to overflow a clock.
 const MAX_SECONDS: f64 = 1e6;
@@ -75,4 +77,31 @@ pub fn millis(text: &str) -> Result<Duration, String> {
     let millis = text.parse().ok().filter(|millis| *millis <= MAX_MILLIS);
     let numbers = format!("an integer number of milliseconds from 0 to {MAX_MILLIS}");
     millis.map(Duration::from_millis).ok_or_else(|| give(&numbers, text))
+}
+
+/// Serialises a duration as whole milliseconds.
+pub(crate) fn in_millis<S: Serializer>(time: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
+    time.as_millis().serialize(serializer)
+}
+
+/// Stores an optional duration as a number of seconds.
+pub(crate) mod optional_seconds {
+    use std::time::Duration;
+
+    use serde::de::Error;
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    pub fn serialize<S: Serializer>(
+        time: &Option<Duration>,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        time.map(|time| time.as_secs_f64()).serialize(serializer)
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Option<Duration>, D::Error> {
+        let seconds = Option::<f64>::deserialize(deserializer)?;
+        seconds.map(Duration::try_from_secs_f64).transpose().map_err(D::Error::custom)
+    }
 }

@@ -152,7 +152,7 @@ impl PreparedRun {
 
 fn prepare(options: &Options, seed: u64, console: &Console) -> Result<(Plan, Store), Error> {
     let plan = options.plan(seed)?;
-    let store = Store::create(&options.store, options.workload().name())?;
+    let store = Store::create(&options.store, options.workload.name())?;
     console.line(&format!("{}, seed {seed}", options.introduction()));
     for note in options.without_effect() {
         console.line(&note);

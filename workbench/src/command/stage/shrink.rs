@@ -102,7 +102,7 @@ impl ShrinkArguments {
         });
         if let Err(Error::Interrupted) = described {
             stdout.print(&shrunk.headline(&shrunk.effort(seconds)))?;
-            let store = Store::create(&options.store, options.workload().name())?;
+            let store = Store::create(&options.store, options.workload.name())?;
             if let Some(command) = store_scenario(&shrunk, &store, options, None)? {
                 print_stderr(&format!("To run it: {command}"));
             }

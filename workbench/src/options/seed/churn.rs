@@ -26,7 +26,7 @@ pub(super) const MAX_STEPS: f64 = 1e6;
 
 /// Chooses the seed's settings. Flags that come after `--draw` on the command line keep their values.
 pub(super) fn draw(options: &mut Options, checks_downtime: bool, seed: u64) {
-    options.added_mut().plan_kind = PlanKind::Churn;
+    options.plan_kind = PlanKind::Churn;
     let rng = &mut random::generator(seed, "churn");
 
     // For one seed in three, triple all durations, so that servers with long timeouts make progress too.
@@ -35,7 +35,7 @@ pub(super) fn draw(options: &mut Options, checks_downtime: bool, seed: u64) {
     let (length, gap) = (pick(&[4_000, 10_000], rng), pick(&[200, 700], rng));
     let rate = pick(if scale == 1 { &[0.3, 3.0, 10.0] } else { &[0.1, 1.0, 3.0] }, rng);
     let (latency, distribution) = pick(&[(5, Constant), (30, Exponential), (50, Spiky)], rng);
-    let duplicate = pick(&[0.0, options.duplicate], rng);
+    let duplicate = pick(&[0.0, options.network.duplicate], rng);
 
     draw_nodes(options, rng);
     if options.may_draw(Flag::TimeLimit) {
@@ -48,17 +48,17 @@ pub(super) fn draw(options: &mut Options, checks_downtime: bool, seed: u64) {
         options.rate = rate;
     }
     if options.may_draw(Flag::Duplicate) {
-        options.duplicate = duplicate;
+        options.network.duplicate = duplicate;
     }
     if options.may_draw(Flag::Latency) && options.nodes.count() > 1 {
-        options.latency = millis(latency);
+        options.network.latency = millis(latency);
         if options.may_draw(Flag::LatencyDist) {
-            options.latency_dist = Some(distribution).filter(|chosen| *chosen != Constant);
+            options.network.latency_dist = Some(distribution).filter(|chosen| *chosen != Constant);
         }
         // A latency that is close to a server's timeouts can stall the server. So if latency can be high, turn it
         // off after the main phase.
         if scale > 1 || distribution == Spiky {
-            options.latency_until.get_or_insert(options.time_limit);
+            options.network.latency_until.get_or_insert(options.time_limit);
         }
     }
 
@@ -71,17 +71,17 @@ pub(super) fn draw_downtime_check(options: &mut Options, is_chosen: bool) {
         options.remove_downtime_check();
     }
     // Turn random latency off before the check starts. A few slow messages in a row would look like downtime.
-    if options.added().max_downtime.is_some()
-        && options.latency_dist.is_some()
-        && !options.latency.is_zero()
+    if options.checks.max_downtime.is_some()
+        && options.network.latency_dist.is_some()
+        && !options.network.latency.is_zero()
     {
-        options.latency_until.get_or_insert(options.time_limit);
+        options.network.latency_until.get_or_insert(options.time_limit);
     }
 }
 
 /// Gives most seeds only three nodes, because a small cluster needs fewer coincidences to trigger a bug.
 fn draw_nodes(options: &mut Options, rng: &mut StdRng) {
-    let counts = match options.added().initial_members {
+    let counts = match options.fault_flags.initial_members {
         // Prefer small clusters here too, so that fewer faults are wasted on spares.
         Some(initial) => [initial + 2, 2 * initial, options.nodes.count()],
         None => [3, 3, options.nodes.count()],

@@ -21,8 +21,8 @@ const TIMEOUTS: [u64; 6] = [200, 300, 400, 600, 1_000, 2_000];
 
 /// Chooses the race's settings. Flags that come after `--draw` on the command line keep their values.
 pub(super) fn draw(options: &mut Options, race: Race, seed: u64) {
-    options.added_mut().plan_kind = PlanKind::ConsensusRace(race);
-    options.added_mut().probe_one_node |= race == Straggler;
+    options.plan_kind = PlanKind::ConsensusRace(race);
+    options.checks.probe_one_node |= race == Straggler;
 
     let guess = pick(&TIMEOUTS, &mut random::generator(seed, "race conditions"));
     // Times are in milliseconds. `timeout` is a guess at the servers' election timeout. The race reads it from
@@ -43,14 +43,14 @@ pub(super) fn draw(options: &mut Options, race: Race, seed: u64) {
 
     // Skip the disk limit for these races. Their bursts of requests and restarts use more disk than usual.
     if matches!(race, InterruptedSaves | LateDuplicate) && options.may_draw(Flag::MaxDiskOverhead) {
-        options.added_mut().max_disk_overhead = None;
+        options.checks.max_disk_overhead = None;
     }
 
     // With five nodes, a stale leader can keep one follower while the other three form a majority.
     limit_nodes(options, if race == StaleLeader { 5 } else { MIN_NODES });
     // A race needs all of its nodes, so all of them start as members of the cluster.
     let nodes = options.nodes.count();
-    options.added_mut().initial_members.iter_mut().for_each(|members| *members = nodes);
+    options.fault_flags.initial_members.iter_mut().for_each(|members| *members = nodes);
 
     if options.may_draw(Flag::TimeLimit) {
         options.time_limit = Duration::from_millis(length);
@@ -59,12 +59,12 @@ pub(super) fn draw(options: &mut Options, race: Race, seed: u64) {
         options.nemesis_interval = Some(Duration::from_millis(timeout));
     }
     if options.may_draw(Flag::Latency) {
-        options.latency = Duration::from_millis(latency);
+        options.network.latency = Duration::from_millis(latency);
         if options.may_draw(Flag::LatencyDist) {
-            options.latency_dist = (race == ConcurrentWrites).then_some(Exponential);
+            options.network.latency_dist = (race == ConcurrentWrites).then_some(Exponential);
         }
         if race == Duel {
-            options.latency_until.get_or_insert(options.time_limit);
+            options.network.latency_until.get_or_insert(options.time_limit);
         }
     }
 
@@ -79,6 +79,8 @@ pub(super) fn plan(options: &Options, race: Race, draw: &Draw, seed: u64) -> Res
             "--consensus is for short runs, of at most {max_seconds} s: lower --time-limit, or add --consensus=false"
         )));
     }
-    let setting = RaceSetting::new(options.workload, !options.is_without_cas(), options.latency);
+    let workload = options.workload.built_in().expect("only built-in workloads take --consensus");
+    let setting =
+        RaceSetting::new(workload, !options.workload_options.no_cas, options.network.latency);
     Ok(Plan::written(&race.plan(draw, setting, seed), options.workers(), seed))
 }

@@ -26,10 +26,10 @@ pub(super) fn draw(options: &mut Options, race: DirectedRace, seed: u64) {
         (race, options.workload_options.max_staleness)
     {
         let deadline = Duration::from_millis(millis) + STALENESS_MARGIN;
-        options.added_mut().recovery_time.get_or_insert(deadline.min(RECOVERY));
+        options.fault_flags.recovery_time.get_or_insert(deadline.min(RECOVERY));
     }
 
-    let (nodes, added) = (options.nodes.count(), options.added_mut());
-    added.initial_members = added.initial_members.map(|_| nodes);
-    added.plan_kind = PlanKind::DirectedRace(race);
+    let (nodes, flags) = (options.nodes.count(), &mut options.fault_flags);
+    flags.initial_members = flags.initial_members.map(|_| nodes);
+    options.plan_kind = PlanKind::DirectedRace(race);
 }

@@ -29,7 +29,7 @@ pub(super) fn draw(options: &mut Options, race: GeneralRace, seed: u64) {
     require_only_eventual_service(options);
     // The serving check doesn't count latency as a fault, so it would blame a node for every timeout.
     if race == LateRequest && serving_check_forbids_failures(options) {
-        options.added_mut().must_serve = Some(MustServe::Cluster);
+        options.checks.must_serve = Some(MustServe::Cluster);
     }
 
     let spike = pick(&SPIKES, &mut random::generator(seed, "race conditions"));
@@ -44,13 +44,13 @@ pub(super) fn draw(options: &mut Options, race: GeneralRace, seed: u64) {
 
     options.time_limit = Duration::from_secs(seconds);
     options.rate = rate;
-    options.latency = Duration::from_millis(latency);
+    options.network.latency = Duration::from_millis(latency);
     if race == LateRequest {
-        options.latency_dist = Some(Spiky);
-        options.latency_until = Some(options.time_limit);
+        options.network.latency_dist = Some(Spiky);
+        options.network.latency_until = Some(options.time_limit);
     } else {
-        options.latency_dist = None;
-        options.latency_until = None;
+        options.network.latency_dist = None;
+        options.network.latency_until = None;
     }
     // The plan adds a client whenever it needs one.
     options.concurrency = Concurrency::PerNode(1);
@@ -58,17 +58,17 @@ pub(super) fn draw(options: &mut Options, race: GeneralRace, seed: u64) {
 
     // A backoff that keeps doubling can grow as long as the fault.
     let recovery = if race == LongFault { options.time_limit + RECOVERY } else { 2 * RECOVERY };
-    let (nodes, added) = (options.nodes.count(), options.added_mut());
-    added.recovery_time = added.recovery_time.max(Some(recovery));
-    added.initial_members = added.initial_members.map(|_| nodes);
-    added.plan_kind = PlanKind::GeneralRace(race);
+    let (nodes, flags) = (options.nodes.count(), &mut options.fault_flags);
+    flags.recovery_time = flags.recovery_time.max(Some(recovery));
+    flags.initial_members = flags.initial_members.map(|_| nodes);
+    options.plan_kind = PlanKind::GeneralRace(race);
 }
 
 /// Whether `--must-serve` allows no operation to fail in a run without faults.
 fn serving_check_forbids_failures(options: &Options) -> bool {
     options.must_serve() == MustServe::EveryNode
-        && options.built_in_workload().is_some()
-        && !options.workload().may_elect_leader()
+        && !options.workload.is_custom()
+        && !options.workload.may_elect_leader()
 }
 
 /// Replaces the checks that have deadlines with the serving check.
@@ -77,7 +77,7 @@ fn require_only_eventual_service(options: &mut Options) {
         (Some(Availability::Total), _) | (_, Some(0)) => MustServe::EveryNode,
         _ => MustServe::Cluster,
     };
-    options.added_mut().must_serve.get_or_insert(who);
+    options.checks.must_serve.get_or_insert(who);
     options.workload_options.max_staleness = None;
     options.remove_liveness_check();
 }

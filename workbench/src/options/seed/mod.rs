@@ -37,7 +37,7 @@ impl Options {
             RunKind::AsWritten => {
                 // The races belong to other seeds, so this run's introduction must not mention them.
                 if !self.directed_races().is_empty() {
-                    drawn.added_mut().races.retain(|race| *race == NamedRace::AsWritten);
+                    drawn.races.retain(|race| *race == NamedRace::AsWritten);
                 }
                 return drawn.with_serving_probes();
             }
@@ -57,7 +57,7 @@ impl Options {
         if let Some(max_millis) = self.clock_skew() {
             plan = plan.with_clock_skew(self.nodes.count(), max_millis);
         }
-        Ok(self.complete_plan(plan, seed))
+        Ok(plan)
     }
 
     fn plan_of_main_phase(&self, seed: u64) -> Result<Plan, Error> {
@@ -71,7 +71,7 @@ impl Options {
             time_limit: self.time_limit,
             nemesis_interval: self.has_partitions().then(|| self.nemesis_interval()),
         };
-        match self.added().plan_kind {
+        match self.plan_kind {
             PlanKind::Ordinary => Ok(variations::plan(self, &draw, seed)),
             PlanKind::Churn => churn::plan(self, &draw, seed),
             PlanKind::ConsensusRace(race) => consensus_races::plan(self, race, &draw, seed),
@@ -89,7 +89,7 @@ impl Options {
 
     /// A one-line description of the run, such as `broadcast on 5 nodes: 20 s, 10 operations per second, partitions`.
     pub fn introduction(&self) -> String {
-        let (workload, nodes) = (self.workload().name(), counted(self.nodes.count(), "node"));
+        let (workload, nodes) = (self.workload.name(), counted(self.nodes.count(), "node"));
         if let Some(file) = &self.scenario {
             let steps = counted(file.written_steps(), "step");
             return format!("{workload} on {nodes}: a scenario of {steps}");
@@ -106,11 +106,11 @@ impl Options {
 
     /// Whether this run is a general or a directed race, whose requests and faults replace those of the flags.
     pub(crate) fn is_small_race(&self) -> bool {
-        matches!(self.added().plan_kind, PlanKind::GeneralRace(_) | PlanKind::DirectedRace(_))
+        matches!(self.plan_kind, PlanKind::GeneralRace(_) | PlanKind::DirectedRace(_))
     }
 
     pub(crate) fn is_directed_race(&self) -> bool {
-        matches!(self.added().plan_kind, PlanKind::DirectedRace(_))
+        matches!(self.plan_kind, PlanKind::DirectedRace(_))
     }
 }
 

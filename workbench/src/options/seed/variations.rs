@@ -140,15 +140,18 @@ fn draw_writes_per_key(options: &mut Options, rng: &mut StdRng) {
 
 /// Adds latency for the first `seconds`, unless the challenge already has latency.
 fn delay(options: &mut Options, seconds: f64, mean: u64, distribution: Distribution) {
-    if options.may_draw(Flag::Latency) && options.latency.is_zero() && options.nodes.count() > 1 {
-        options.latency = Duration::from_millis(mean);
-        options.latency_dist.get_or_insert(distribution);
-        options.latency_until.get_or_insert(Duration::from_secs_f64(seconds));
+    if options.may_draw(Flag::Latency)
+        && options.network.latency.is_zero()
+        && options.nodes.count() > 1
+    {
+        options.network.latency = Duration::from_millis(mean);
+        options.network.latency_dist.get_or_insert(distribution);
+        options.network.latency_until.get_or_insert(Duration::from_secs_f64(seconds));
     }
 }
 
 fn short_runs(options: &Options) -> &'static [ShortRun] {
-    match options.workload().values() {
+    match options.workload.values() {
         None => &FOR_REQUESTS,
         Some(_) if options.nemesis.is_empty() => &FOR_VALUES,
         Some(_) => &FOR_VALUES_WITH_FAULTS,
@@ -156,7 +159,7 @@ fn short_runs(options: &Options) -> &'static [ShortRun] {
 }
 
 fn may_draw_load(options: &Options) -> bool {
-    must_answer_all(options) && options.added().capacity.is_none()
+    must_answer_all(options) && options.network.capacity.is_none()
 }
 
 /// Whether every request to a correct node must succeed. Only then is it safe to shorten the run. Otherwise a
@@ -165,5 +168,5 @@ fn must_answer_all(options: &Options) -> bool {
     let is_required = options.availability == Some(Availability::Total)
         || options.targets.max_failures == Some(0);
     (is_required && options.outage_kinds().is_empty())
-        || (options.nemesis.is_empty() && options.loss == 0.0)
+        || (options.nemesis.is_empty() && options.network.loss == 0.0)
 }

@@ -115,8 +115,8 @@ impl<'a> Selection<'a> {
 impl<'a> DiagramMessage<'a> {
     /// All messages in `window`, except the set-up and messages between two clients.
     pub fn all(window: &'a MessageWindow) -> impl Iterator<Item = DiagramMessage<'a>> {
-        let workload = window.workload();
-        let new = move |message| DiagramMessage::new(message, workload);
+        let workload = window.info.workload;
+        let new = move |message| DiagramMessage::new(message, &*workload);
         window.messages.iter().filter_map(new).filter(|message| !message.is_set_up())
     }
 

@@ -14,7 +14,6 @@ use world::json::file::read_value;
 use world::record::claims::Conflict;
 use world::record::history::History;
 pub use world::record::journal::Fate;
-use world::record::judgement::Judgement;
 use world::record::membership::{MembershipEvent, membership_events};
 pub use world::record::message::Message;
 use world::record::message::{MessageRef, read_messages};
@@ -27,9 +26,8 @@ use world::workload::Workload;
 use self::revealed::Revealed;
 pub(super) use self::volume::{MAX_BODY_BYTES, Volume};
 use super::violation::{Evidence, FirstViolation, NodeEvent, node_events};
-use crate::custom::registry::workload_of;
 use crate::output::run_info::RunInfo;
-use crate::output::whole_run::{CONFLICT, read_judgement};
+use crate::output::whole_run::CONFLICT;
 use crate::run::{FinishedRun, read_states};
 use crate::store::{MEMBERSHIP, Store};
 
@@ -76,8 +74,6 @@ pub struct MessageWindow {
     pub(crate) states: Vec<NodeTrack>,
     /// Two claims by nodes that contradict each other, if any. For example, two nodes claim to lead the same term.
     pub(super) conflict: Option<Conflict>,
-    /// The result of the custom workload's checker. `None` for a built-in workload.
-    judgement: Option<Judgement>,
     /// The changes to the cluster's membership. Empty if the membership is fixed.
     pub(super) membership: Vec<(Time, MembershipEvent)>,
     /// The evidence for the run's first violation. The replay (the run's animation) highlights it.
@@ -142,14 +138,9 @@ impl MessageWindow {
         MessageWindow {
             states: history.states().to_vec(),
             conflict: history.conflict().cloned(),
-            judgement: history.judgement().cloned(),
             membership: membership_events(history),
             ..self
         }
-    }
-
-    pub(crate) fn workload(&self) -> &dyn Workload {
-        workload_of(self.judgement.as_ref(), &self.info.workload)
     }
 
     /// Adds the first violation of `explanation`, so that a replay can highlight it.
@@ -195,7 +186,6 @@ impl MessageWindow {
             subject: None,
             states: vec![],
             conflict: None,
-            judgement: None,
             membership: vec![],
             evidence: Evidence::default(),
             held: vec![],
@@ -278,7 +268,6 @@ impl MessageWindow {
         }
         let mut part = MessageWindow::new(self.info.clone(), window, self.limit);
         (part.past, part.conflict) = (self.past.clone(), self.conflict.clone());
-        part.judgement = self.judgement.clone();
         part.messages =
             self.messages.iter().filter(|message| part.takes(message)).cloned().collect();
         Some(part)
@@ -295,18 +284,12 @@ impl MessageWindow {
         let window = window.unwrap_or(Window::WHOLE_RUN);
         let read = |journal| MessageWindow::read(info, window, most, journal);
         let conflict = store.has(CONFLICT).then(|| store.read(CONFLICT, read_value)).transpose()?;
-        let (states, judgement) = (read_states(store)?, read_judgement(store)?);
+        let states = read_states(store)?;
         let membership =
             store.has(MEMBERSHIP).then(|| store.read(MEMBERSHIP, read_value)).transpose()?;
         let membership = membership.unwrap_or_default();
-        Ok(MessageWindow {
-            states,
-            conflict,
-            judgement,
-            membership,
-            ..store.read("journal.jsonl", read)?
-        }
-        .until_end())
+        Ok(MessageWindow { states, conflict, membership, ..store.read("journal.jsonl", read)? }
+            .until_end())
     }
 
     /// Keeps only the messages of `subject`, if there is one.

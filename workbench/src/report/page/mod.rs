@@ -147,7 +147,7 @@ pub(super) fn page(
     let mut verdict = VerdictWords::new(info, *results);
     let clues = rejections.sentences().chain(rejections.torn_writes());
     verdict.points.extend(clues.map(|sentence| truncate(&sentence, SENTENCE)));
-    verdict.points.extend(notes_on_run(info, *results, history));
+    verdict.points.extend(notes_on_run(info, *results));
 
     let has_replies = operations.iter().any(|operation| operation.completed.is_some());
     let replay_label = "Replay of the run, message by message";
@@ -156,7 +156,7 @@ pub(super) fn page(
         styles: vec![replay::STYLE, STYLE],
         scripts,
         info,
-        workload: content.message_window.workload().name(),
+        workload: content.message_window.info.workload.name(),
         title: info.title().map(|title| truncate(&title, SENTENCE)),
         reproduce: escape_control(&info.reproduce),
         verdict,

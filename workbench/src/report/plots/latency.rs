@@ -35,8 +35,10 @@ pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
     // A built-in workload declares its operation names. For a custom workload, use the names that occur in the run.
     let mut names: Vec<&str> = groups.keys().map(|(f, _)| *f).collect();
     names.dedup();
-    if names.iter().all(|f| info.workload.operation(f).is_some()) {
-        names = info.workload.operations().to_vec();
+    if let Some(workload) = info.workload.built_in()
+        && names.iter().all(|f| workload.operation(f).is_some())
+    {
+        names = workload.operations().to_vec();
     }
     for (f, marks) in names.iter().zip(MARKS.into_iter().cycle()) {
         for (outcome, mark) in OUTCOMES.into_iter().zip(marks) {

@@ -69,7 +69,7 @@ impl<'a> Narrator<'a> {
             .pairs()
             .flat_map(|(_, invoked, completed)| completed.into_iter().chain([invoked]));
         let quoter =
-            Quoter::new(events.map(|event| window.workload().value_in_words(&event.value)));
+            Quoter::new(events.map(|event| window.info.workload.value_in_words(&event.value)));
 
         let serving_probe =
             serving::first_probe(history).and_then(|first| history.pairs().nth(first));
@@ -86,12 +86,12 @@ impl<'a> Narrator<'a> {
     }
 
     fn value(&self, event: &Event) -> String {
-        self.quoter.quote(&self.window.workload().value_in_words(&event.value))
+        self.quoter.quote(&self.window.info.workload.value_in_words(&event.value))
     }
 
     /// The argument or the result in a message.
     fn content(&self, message: &Message) -> Option<String> {
-        let content = self.window.workload().content(&Fields::read(message.body.get()).ok()?)?;
+        let content = self.window.info.workload.content(&Fields::read(message.body.get()).ok()?)?;
         Some(self.quoter.quote(&content.to_string()))
     }
 

@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use world::checker::Finding;
-use world::plan::liveness::PROBE_INTERVAL;
+use world::checker::PROBE_INTERVAL;
 use world::record::history::History;
 use world::record::liveness::probes;
 use world::time::Time;

@@ -157,7 +157,7 @@ impl<'a> Candidates<'a> {
     /// Whether `new` removes the network latency but still has concurrent operations. A race between those operations
     /// would then depend on microseconds, so it might reproduce only on this machine.
     fn narrows_race(&self, new: &Case) -> bool {
-        let has_latency = |case: &Case| !case.options.latency.is_zero();
+        let has_latency = |case: &Case| !case.options.network.latency.is_zero();
         self.uses_network()
             && has_latency(&self.search.best)
             && !has_latency(new)
@@ -206,7 +206,8 @@ impl<'a> Candidates<'a> {
     /// could make a correct server fail in the same way.
     fn admissible(&self, cases: Vec<Case>) -> Vec<Candidate> {
         let search = &self.search;
-        let is_slower = |case: &Case| case.options.latency > search.best.options.latency;
+        let is_slower =
+            |case: &Case| case.options.network.latency > search.best.options.network.latency;
         let is_fair = |case: &Case| {
             (search.failure.is_independent_of_latency() && self.uses_network()) || !is_slower(case)
         };

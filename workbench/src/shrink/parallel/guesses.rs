@@ -129,8 +129,8 @@ impl Case {
 
     /// Sets [`RACE_LATENCY`] for the main phase only, so that the latency doesn't slow down recovery.
     fn with_race_latency(mut self) -> Case {
-        self.options.latency = RACE_LATENCY;
-        self.options.latency_until = Some(self.scenario.end().since(Time::ZERO));
+        self.options.network.latency = RACE_LATENCY;
+        self.options.network.latency_until = Some(self.scenario.end().since(Time::ZERO));
         self
     }
 

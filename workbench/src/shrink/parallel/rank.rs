@@ -47,8 +47,11 @@ impl Size {
         let Case { options, seed, scenario } = case;
         let operations = scenario.steps.iter().filter(|step| is_operation(step)).count();
         let heals = scenario.steps.iter().filter(|step| step.action == Action::Heal).count();
-        let is_random =
-            [options.loss > 0.0, options.duplicate > 0.0, options.conditions().draws_latencies()];
+        let is_random = [
+            options.network.loss > 0.0,
+            options.network.duplicate > 0.0,
+            options.network.conditions().draws_latencies(),
+        ];
         Size {
             has_liveness_check: options.liveness_check(*seed).is_some(),
             operations,
@@ -68,9 +71,9 @@ impl Clutter {
             *seed != DEFAULT_SEED,
             options.concurrency != Concurrency::PerNode(1),
             options.topology.is_some(),
-            !options.latency.is_zero(),
-            options.latency_dist.is_some(),
-            options.latency_until.is_some(),
+            !options.network.latency.is_zero(),
+            options.network.latency_dist.is_some(),
+            options.network.latency_until.is_some(),
             scenario.time_limit.is_some(),
             scenario.final_time.is_some(),
             scenario.final_order.is_some(),

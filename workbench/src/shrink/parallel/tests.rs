@@ -174,7 +174,7 @@ fn a_lost_update_shrinks_to_two_adds_of_one_that_latency_keeps_overlapping() {
     let requests = (0..2).map(|index| shrunk.case.request(index).unwrap().value);
     assert_eq!(shrunk.case.size(), "2 operations and 1 node");
     assert_eq!(requests.collect::<Vec<_>>(), [Some(json!(1)), Some(json!(1))]);
-    assert_eq!((shrunk.case.options.latency.as_millis(), repeats), (50, ALWAYS));
+    assert_eq!((shrunk.case.options.network.latency.as_millis(), repeats), (50, ALWAYS));
     assert!(rounds <= 5, "{rounds} rounds");
 }
 
@@ -197,7 +197,8 @@ fn the_faults_read_from_a_journal_are_those_that_the_network_injected() {
 
 #[test]
 fn a_flaky_case_gives_way_to_a_steadier_one_of_the_same_size() {
-    let is_lucky = |case: &Case, earlier| case.options.latency.is_zero() && earlier % 2 == 1;
+    let is_lucky =
+        |case: &Case, earlier| case.options.network.latency.is_zero() && earlier % 2 == 1;
     let Confirmed { shrunk, repeats, .. } = never_retries(is_lucky).shrink(&partitioned());
     assert_eq!(shrunk.case.size(), "1 operation, 2 nodes and 1 partition");
     assert_eq!(repeats, ALWAYS);
@@ -225,11 +226,11 @@ fn lucky_repeats_are_not_reported_as_reliability() {
     // A case with latency happens to fail in all of its first six runs. After those runs, and in cases without latency,
     // only every third run fails.
     let is_lucky = |case: &Case, earlier| {
-        (case.options.latency.is_zero() || earlier > REPEATS) && earlier % 3 != 0
+        (case.options.network.latency.is_zero() || earlier > REPEATS) && earlier % 3 != 0
     };
     let Confirmed { shrunk, repeats, .. } = never_retries(is_lucky).shrink(&partitioned());
     assert!(repeats.failed <= 2, "{repeats:?}");
-    assert!(shrunk.case.options.latency.is_zero());
+    assert!(shrunk.case.options.network.latency.is_zero());
 }
 
 #[test]

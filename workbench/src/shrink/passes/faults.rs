@@ -110,11 +110,11 @@ impl<J: Judge> Search<J> {
     pub fn simplify_conditions(&mut self) -> Result<(), Over> {
         self.keep_if_fails(self.best.without_latency())?;
         let simpler: [fn(&mut Options); 5] = [
-            |options| options.latency_until = None,
-            |options| options.latency_dist = None,
+            |options| options.network.latency_until = None,
+            |options| options.network.latency_dist = None,
             |options| options.topology = None,
-            |options| options.added_mut().capacity = None,
-            |options| options.added_mut().retries = None,
+            |options| options.network.capacity = None,
+            |options| options.fault_flags.retries = None,
         ];
         for simplify in simpler {
             let mut case = self.best.clone();

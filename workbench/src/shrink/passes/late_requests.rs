@@ -52,7 +52,7 @@ impl Case {
         let moved = |at: Time| Time::ZERO + at.since(start);
         let mut case = self.with(operations, &spans).retimed(moved);
         (case.scenario.time_limit, case.scenario.final_time) = (Some(moved(end)), None);
-        case.options.latency_until = Some(end.since(start));
+        case.options.network.latency_until = Some(end.since(start));
         case
     }
 }

@@ -17,8 +17,8 @@ impl Case {
     /// Removes all latency, except the explicit latencies that the scenario gives to single messages.
     pub(crate) fn without_latency(&self) -> Case {
         let mut case = self.clone();
-        case.options.latency = Duration::ZERO;
-        (case.options.latency_dist, case.options.latency_until) = (None, None);
+        case.options.network.latency = Duration::ZERO;
+        (case.options.network.latency_dist, case.options.network.latency_until) = (None, None);
         case
     }
 
@@ -47,7 +47,8 @@ impl<J: Judge> Search<J> {
             return Ok(());
         }
         let mut constant = self.best.with_operations_at_nodes();
-        (constant.options.latency_dist, constant.options.latency_until) = (None, None);
+        (constant.options.network.latency_dist, constant.options.network.latency_until) =
+            (None, None);
         let calm =
             self.failure.is_statistical().then(|| constant.with(&constant.operations(), &[]));
         self.keep_first_that_fails(calm.into_iter().chain([constant]))
@@ -60,7 +61,7 @@ impl<J: Judge> Search<J> {
     pub fn name_latencies(&mut self) -> Result<(), Over> {
         const ONE_IN: [usize; 4] = [101, 31, 11, 5];
         const TRIES: usize = 5;
-        if !self.best.options.conditions().draws_latencies() {
+        if !self.best.options.network.conditions().draws_latencies() {
             return Ok(());
         }
         let (case, sampled) = (self.best.without_latency(), self.delays.clone());
@@ -83,7 +84,11 @@ impl<J: Judge> Search<J> {
     /// A random latency can't be reused in another run. It belongs to the nth message on a link, and the other run may
     /// send a different message at that position.
     pub fn named_delays(&self) -> Vec<Delay> {
-        if self.best.options.conditions().draws_latencies() { vec![] } else { self.delays.clone() }
+        if self.best.options.network.conditions().draws_latencies() {
+            vec![]
+        } else {
+            self.delays.clone()
+        }
     }
 
     /// Runs `case` with the same slow messages as the best run, and keeps the case if it fails.

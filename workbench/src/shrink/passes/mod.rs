@@ -71,7 +71,7 @@ impl<J: Judge> Search<J> {
     pub fn run(&mut self, first: &Recording) -> Result<(), Over> {
         self.remember(first);
         // Simulated time is expensive if idle nodes send heartbeats. Assume that they do if liveness is checked.
-        self.is_time_expensive = self.best.options.added().liveness.is_some()
+        self.is_time_expensive = self.best.options.checks.liveness.is_some()
             || self.best.is_chaotic()
             || self.best.has_late_requests()
             || self.best.options.is_small_race();

@@ -55,8 +55,9 @@ impl<J: Judge> Search<J> {
             .with_default_ends()
             .with_faults(std::iter::empty());
         let options = &mut quiet.options;
-        (options.latency, options.latency_dist, options.latency_until) = (LATENCY, None, None);
-        let members = options.added().initial_members.unwrap_or(options.nodes.count());
+        (options.network.latency, options.network.latency_dist, options.network.latency_until) =
+            (LATENCY, None, None);
+        let members = options.fault_flags.initial_members.unwrap_or(options.nodes.count());
         let with = |step: &Reconfiguration, cut_off: Option<(usize, u32)>| {
             let mut step = step.clone();
             (step.at, step.node) = (START, cut_off.map_or(0, |(node, _)| node));
@@ -90,7 +91,7 @@ impl<J: Judge> Search<J> {
 
     /// Removes as many reconfigurations as possible. Then tries default settings and rounder times for the rest.
     pub fn simplify_reconfigurations(&mut self) -> Result<(), Over> {
-        if self.best.options.added().initial_members.is_none()
+        if self.best.options.fault_flags.initial_members.is_none()
             && self.best.scenario.reconfigurations().is_empty()
         {
             return Ok(());

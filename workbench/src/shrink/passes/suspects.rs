@@ -151,7 +151,7 @@ impl Scheduler {
         });
         let reliable = whole.with_faults_by_name(MessageFaults::default());
         let mut empty = reliable.with_faults(std::iter::empty()).with_operations_at_nodes();
-        empty.options.latency_until = whole.has_late_requests().then_some(LATE_PERIOD);
+        empty.options.network.latency_until = whole.has_late_requests().then_some(LATE_PERIOD);
         Scheduler {
             rng: random::generator(whole.seed, "suspects"),
             empty: empty.with_timeline([]).with_default_ends(),
@@ -224,7 +224,7 @@ impl Scheduler {
             self.assign(suspect, at, node);
         }
         let mut case = self.empty.with(&suspects, &[]);
-        case.options.latency_dist = None;
+        case.options.network.latency_dist = None;
         (case, down)
     }
 
@@ -232,7 +232,7 @@ impl Scheduler {
     /// round trip. Early round trips are more likely, because many operations are short.
     fn time_into_operation(&mut self) -> Duration {
         let limit = if self.rng.random() { ROUND_TRIPS / 2 } else { ROUND_TRIPS };
-        self.empty.options.latency * (2 * self.rng.random_range(0..limit) + 1)
+        self.empty.options.network.latency * (2 * self.rng.random_range(0..limit) + 1)
     }
 
     fn assign(&self, operation: &mut Step, at: Time, node: usize) {
@@ -247,9 +247,9 @@ impl Case {
     /// Whether the case has the random latencies of the race `late-request`. A scenario file doesn't name its race, so
     /// this looks at the conditions. Churn can have such latencies too, but it also has a liveness check.
     pub(super) fn has_late_requests(&self) -> bool {
-        self.options.latency_dist == Some(Distribution::Spiky)
-            && LATE_LATENCIES.contains(&self.options.latency)
-            && self.options.added().liveness.is_none()
+        self.options.network.latency_dist == Some(Distribution::Spiky)
+            && LATE_LATENCIES.contains(&self.options.network.latency)
+            && self.options.checks.liveness.is_none()
     }
 
     /// Whether the case is a long run of several nodes, with both outages and random latencies. Delta debugging often
@@ -258,6 +258,6 @@ impl Case {
         self.operations().len() > MANAGEABLE
             && self.options.nodes.count() > 1
             && !self.longest_outage().is_zero()
-            && self.options.conditions().draws_latencies()
+            && self.options.network.conditions().draws_latencies()
     }
 }

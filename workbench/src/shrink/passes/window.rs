@@ -67,8 +67,11 @@ impl Case {
         let mut case = self.retimed(moved);
         (case.scenario.time_limit, case.scenario.final_time) =
             (case.scenario.time_limit.map(moved), None);
-        case.options.latency_until =
-            case.options.latency_until.map(|until| moved(Time::ZERO + until).since(Time::ZERO));
+        case.options.network.latency_until = case
+            .options
+            .network
+            .latency_until
+            .map(|until| moved(Time::ZERO + until).since(Time::ZERO));
         case
     }
 }
@@ -84,7 +87,7 @@ impl<J: Judge> Search<J> {
             return Ok(());
         }
         // Random latencies make a failure harder to reproduce, so first check whether the run fails without them.
-        if self.best.options.conditions().draws_latencies() {
+        if self.best.options.network.conditions().draws_latencies() {
             self.keep_if_fails(self.best.without_latency())?;
         }
         let (mut passes, mut fails) = (0, self.best.scenario.end().millis() / PRECISION + 1);

@@ -146,7 +146,7 @@ impl Facts {
             }
         }
         Facts {
-            workload: run.info.workload,
+            workload: run.info.workload.built_in().unwrap(),
             hits,
             messages: messages.collect(),
             operations: operations.collect(),

@@ -86,7 +86,7 @@ fn verify(run: &JudgedRun) -> (Vec<Explained>, Vec<String>) {
                 .filter(|line| duplicates::is_true(&facts, line) == Some(false))
                 .cloned(),
         );
-        if let Some(reference) = reference(run.info.workload, reason.noun()) {
+        if let Some(reference) = reference(run.info.workload.built_in().unwrap(), reason.noun()) {
             let mut rest = explained.clone();
             rest.lines.retain(|line| {
                 outages::is_true(&facts, line).or(duplicates::is_true(&facts, line)).is_none()

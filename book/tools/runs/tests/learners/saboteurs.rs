@@ -175,7 +175,7 @@ fn alter(result: &mut Value, act: Act) {
 fn challenges() -> Vec<(String, String, Program)> {
     book_runs::workloads::define_all();
     let flags = |name: &str| Stage::named(name).flags;
-    let workload = |name: &str| flags(name).parse::<Options>().unwrap().workload().name();
+    let workload = |name: &str| flags(name).parse::<Options>().unwrap().workload.name();
     let all = book_runs::make::workspace().challenges().unwrap();
     let with_server = |name: String| {
         let mut stages = STAGES.iter().map(|(stage, _)| *stage);

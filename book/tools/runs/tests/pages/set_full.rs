@@ -75,7 +75,7 @@ fn history(steps: &[Step]) -> History {
 
 fn judge(history: &History) -> SetFullResults {
     let results = check(&Input {
-        workload: WorkloadKind::Broadcast,
+        workload: WorkloadKind::Broadcast.into(),
         nodes: &NodeNames::numbered(3),
         history,
         traffic: &TrafficByKind::default(),
@@ -85,6 +85,7 @@ fn judge(history: &History) -> SetFullResults {
         strict: false,
         needs_evidence: false,
         targets: Targets::default(),
+        checks: Default::default(),
         options: &Default::default(),
     });
     results.workload.values().expect("values").set_full.clone()

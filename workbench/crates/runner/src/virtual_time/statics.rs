@@ -91,7 +91,7 @@ fn why_processes(program: &Program, settings: &RunSettings, plan: &Plan) -> Opti
     match (program.server.as_ref()?.own_static(), plan.has_kills()) {
         (Some(variable), true) => Some(format!("A kill has to clear {variable}.")),
         (Some(variable), false) => {
-            let may_leak = plan.custom_workload.is_some() || evidence(program, settings).is_some();
+            let may_leak = settings.workload.is_custom() || evidence(program, settings).is_some();
             may_leak.then(|| format!("Nodes must not share {variable}."))
         }
         (None, true) => evidence(program, settings)

@@ -9,10 +9,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use world::names::NodeNames;
-use world::network::{Conditions, Distribution};
-use world::plan::{Draw, Plan};
+use world::network::NetworkFlags;
+use world::plan::{Draw, FaultFlags, Plan};
 use world::record::journal::Journal;
-use world::workload::{CustomWorkload, SessionOptions};
+use world::record::serving::MustServe;
+use world::workload::{AnyWorkload, SessionOptions};
 
 use super::paused::in_virtual_time;
 use crate::cluster::Cluster;
@@ -32,27 +33,23 @@ pub fn needs_runtimes(program: &Program, settings: &RunSettings, plan: &Plan) ->
     let Some(server) = program.server.as_ref().filter(|_| !program.has_processes) else {
         return false;
     };
-    let custom = plan.custom_workload;
-    let workload = custom.map_or(settings.workload.name(), |custom| custom.name());
     plan.has_faults_inside_nodes()
-        && server.has_stray_tasks(workload, || trial(program, settings, custom))
+        && server.has_stray_tasks(settings.workload.name(), || trial(program, settings.workload))
 }
 
 /// Runs a short simulation with a few operations and partitions. Returns whether any node called `tokio::spawn`.
-fn trial(
-    program: &Program,
-    settings: &RunSettings,
-    custom: Option<&'static dyn CustomWorkload>,
-) -> bool {
+fn trial(program: &Program, workload: AnyWorkload) -> bool {
     let (program, nodes) = (program.finding_stray_tasks(), NodeNames::numbered(NODES));
-    let (latency, distribution) = (Duration::from_millis(10), Distribution::Constant);
     let settings = RunSettings {
-        workload: settings.workload,
+        workload,
         nodes: nodes.clone(),
-        session: SessionOptions { nodes: NODES, workers: WORKERS, flags: Default::default() },
+        session: SessionOptions { nodes: nodes.clone(), workers: WORKERS, ..Default::default() },
         operations: (RATE * LENGTH.as_secs_f64()) as u64,
-        conditions: Conditions { latency, distribution, loss: 0.0, duplicate: 0.0 },
-        latency_until: None,
+        network: NetworkFlags { latency: Duration::from_millis(10), ..Default::default() },
+        faults: FaultFlags { recovery_time: Some(Duration::ZERO), ..Default::default() },
+        targets: Default::default(),
+        checks: Default::default(),
+        must_serve: MustServe::None,
         topology: Default::default(),
         log_net_send: false,
         log_net_recv: false,
@@ -64,8 +61,7 @@ fn trial(
         time_limit: LENGTH,
         nemesis_interval: Some(LENGTH / 4),
     };
-    let mut plan = Plan::drawn(draw, 0);
-    (plan.recovery_time, plan.custom_workload) = (Some(Duration::ZERO), custom);
+    let plan = Plan::drawn(draw, 0);
     let tried = program.clone();
     // Ignore a failure here. The run itself will fail too, and the failure is reported then.
     let _ = in_virtual_time(&nodes, move |watchdog| async move {

@@ -30,6 +30,7 @@ mod conditions;
 pub mod delays;
 mod envelope;
 pub mod faults;
+mod flags;
 pub mod hold;
 mod link;
 pub mod partition;
@@ -41,6 +42,7 @@ use std::time::Duration;
 
 pub use conditions::{Conditions, Distribution};
 pub use envelope::{Disposition, Envelope};
+pub use flags::NetworkFlags;
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 

@@ -20,7 +20,8 @@ use rand::RngExt;
 use rand::seq::SliceRandom;
 
 use super::generator::ScheduledOperation;
-use super::liveness::{PROBE_INTERVAL, probes_in_turn, schedule, spaced};
+use super::liveness::{probes_in_turn, schedule, spaced};
+use crate::checker::{CheckFlags, PROBE_INTERVAL};
 use crate::names::NodeNames;
 use crate::network::partition::Partition;
 use crate::random;
@@ -42,6 +43,17 @@ pub struct DowntimeCheck {
 }
 
 impl DowntimeCheck {
+    /// Plans the check that `flags` ask for, if any, in a cluster of `nodes` nodes.
+    pub fn requested(flags: &CheckFlags, nodes: usize, seed: u64) -> Option<DowntimeCheck> {
+        Some(DowntimeCheck::new(
+            nodes,
+            flags.minority_links,
+            flags.liveness?,
+            flags.max_downtime?,
+            seed,
+        ))
+    }
+
     /// Plans a check for a cluster of `nodes` nodes. `seed` chooses the minority. If `links` is `None`, `seed` also
     /// chooses how the minority's links fail.
     pub fn new(

@@ -13,15 +13,13 @@ use rand::RngExt;
 use rand::seq::SliceRandom;
 
 use super::generator::{Assignment, ScheduledOperation};
+use crate::checker::{CheckFlags, PROBE_INTERVAL};
 use crate::names::NodeNames;
 use crate::network::partition::Partition;
 use crate::random;
 use crate::record::history::History;
 use crate::time::Time;
 use crate::workload::Session;
-
-/// The time between two probes.
-pub const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 
 const SOLO_PROBES: u32 = 20;
 
@@ -42,6 +40,13 @@ pub struct LivenessCheck {
 }
 
 impl LivenessCheck {
+    /// Plans the check that `flags` ask for, if any, in a cluster of `nodes` nodes.
+    pub fn requested(flags: &CheckFlags, nodes: usize, seed: u64) -> Option<LivenessCheck> {
+        let plan =
+            if flags.probe_one_node { LivenessCheck::of_one_node } else { LivenessCheck::new };
+        Some(plan(nodes, flags.liveness?, seed))
+    }
+
     /// Plans a check in which a bare majority, chosen by `seed`, must answer within `limit`.
     pub fn new(nodes: usize, limit: Duration, seed: u64) -> LivenessCheck {
         let mut majority: Vec<usize> = (0..nodes).collect();

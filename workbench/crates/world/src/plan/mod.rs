@@ -4,6 +4,7 @@
 pub mod churn;
 pub mod clock_faults;
 pub mod downtime;
+mod fault_flags;
 pub mod generator;
 pub mod liveness;
 pub mod nemesis;
@@ -19,9 +20,8 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
 use self::clock_faults::ClockNemesis;
-use self::downtime::DowntimeCheck;
+pub use self::fault_flags::{FaultFlags, RECOVERY};
 use self::generator::{Generator, ScheduledOperation};
-use self::liveness::LivenessCheck;
 use self::nemesis::{Nemesis, NemesisAction};
 use self::node_faults::{NodeFault, NodeNemesis};
 use self::scenario::{Action, Scenario, Step, TimedStep};
@@ -33,12 +33,8 @@ use crate::network::faults::MessageFaults;
 use crate::network::hold::Hold;
 use crate::random;
 use crate::record::outages::Verb;
-use crate::record::serving::MustServe;
 use crate::time::Time;
-use crate::workload::{CustomWorkload, Session};
-
-/// The time that nodes get to recover between the last heal and the final operations. Maelstrom waits just as long.
-pub const RECOVERY: Duration = Duration::from_secs(10);
+use crate::workload::Session;
 
 /// The parameters of a random plan, apart from the seed.
 #[derive(Debug, Clone)]
@@ -58,56 +54,9 @@ pub struct Draw {
 /// The plan of a run.
 #[derive(Debug)]
 pub struct Plan {
-    /// The workload, if it is not built in.
-    pub custom_workload: Option<&'static dyn CustomWorkload>,
     /// Latencies to use for specific messages. The shrinker sets this field while it minimises a failing run.
     /// If the field is `Some`, the run keeps a record of its messages' latencies.
     pub delays: Option<Vec<Delay>>,
-    /// The liveness check that follows the main phase (`--liveness`).
-    pub liveness: Option<LivenessCheck>,
-    /// Who must serve clients once the faults have ended (`--must-serve`).
-    pub must_serve: MustServe,
-    /// Whether `must_serve` may be tested with extra requests. If not, it applies only to the final requests.
-    pub has_serving_probes: bool,
-    /// Limits the data on each disk after the liveness check (`--max-disk-overhead`). The limit is twice the size of
-    /// the clients' data, plus this many bytes.
-    pub max_disk_overhead: Option<u64>,
-    /// Whether to test, after the liveness check, that reads need no disk writes (`--write-free-reads`).
-    pub requires_write_free_reads: bool,
-    /// The downtime check, which runs after all other checks (`--max-downtime`).
-    pub downtime: Option<DowntimeCheck>,
-    /// Whether nodes are forbidden to call services such as `lin-kv` (`--no-services`).
-    pub forbids_services: bool,
-    /// How many bytes of keys and values the services may hold (`--max-service-bytes`).
-    pub max_service_bytes: Option<u64>,
-    /// Whether a node can be killed between two consecutive saves to its disk (`--separate-saves`).
-    pub has_separate_saves: bool,
-    /// Whether each link delivers its messages in the order of sending (`--fifo`).
-    pub has_fifo_links: bool,
-    /// How many messages each node handles per second (`--capacity`). `None` means that there is no limit.
-    pub capacity: Option<u32>,
-    /// How often a custom workload's client may resend a request after a timeout (`--retries`).
-    pub retries: u32,
-    /// The share of operations that is made read-only (`--read-fraction`).
-    pub read_fraction: Option<f64>,
-    /// The limit on traffic between servers, in bytes received per operation (`--max-bytes-per-op`).
-    pub max_bytes_per_op: Option<u64>,
-    /// Whether a target limits the messages between servers (`--max-msgs-per-op`).
-    pub limits_messages: bool,
-    /// The value of that target.
-    pub max_msgs_per_op: Option<f64>,
-    /// One key may receive at most this percentage of all bytes written to the services (`--max-key-share`).
-    pub max_key_share: Option<u64>,
-    /// Overrides the time that nodes get to recover before the final operations (`--recovery-time`).
-    pub recovery_time: Option<Duration>,
-    /// Whether only node 0 gets final reads (`--one-final-reader`).
-    pub has_one_final_reader: bool,
-    /// Whether the clients of `lin-kv` only read and write (`--no-cas`).
-    pub is_without_cas: bool,
-    /// Whether a `lin-kv` read must find a key once that key has been written (`--consensus`).
-    pub requires_keys: bool,
-    /// How many nodes start as members of the cluster (`--initial-members`). The other nodes are spares.
-    pub initial_members: Option<usize>,
     source: Source,
     seed: u64,
     workers: usize,
@@ -156,30 +105,7 @@ impl Plan {
             source,
             seed,
             workers,
-            custom_workload: None,
             delays: None,
-            liveness: None,
-            must_serve: MustServe::None,
-            has_serving_probes: false,
-            max_disk_overhead: None,
-            requires_write_free_reads: false,
-            downtime: None,
-            forbids_services: false,
-            max_service_bytes: None,
-            has_separate_saves: false,
-            has_fifo_links: false,
-            capacity: None,
-            retries: 0,
-            read_fraction: None,
-            max_bytes_per_op: None,
-            limits_messages: false,
-            max_msgs_per_op: None,
-            max_key_share: None,
-            recovery_time: None,
-            has_one_final_reader: false,
-            is_without_cas: false,
-            requires_keys: false,
-            initial_members: None,
             end,
             final_time: None,
             has_partitions: false,
@@ -344,26 +270,14 @@ impl Plan {
         self.end
     }
 
-    /// Whether the run can have a partition, either in the main phase or in a liveness check.
+    /// Whether the main phase can have a partition.
     pub fn has_partitions(&self) -> bool {
-        self.has_partitions || self.liveness.is_some()
+        self.has_partitions
     }
 
-    fn recovery(&self) -> Duration {
-        self.recovery_time.unwrap_or(RECOVERY)
-    }
-
-    /// How long the serving check retries its probes. A short `--recovery-time` doesn't reduce it.
-    pub fn serving_limit(&self) -> Duration {
-        2 * self.recovery().max(RECOVERY)
-    }
-
-    /// When the final operations start, if the network healed at the time `healed`.
-    pub fn final_time(&self, healed: Time) -> Time {
-        // A scenario can set the time of the final operations. But a liveness check delays the heal, possibly past that
-        // time. In that case, ignore the scenario's time, so that the nodes can still recover.
-        let planned = self.final_time.filter(|time| self.liveness.is_none() || *time > healed);
-        planned.map_or(healed + self.recovery(), |time| time.max(healed))
+    /// When the final operations start, if a scenario sets that time.
+    pub fn final_time(&self) -> Option<Time> {
+        self.final_time
     }
 
     /// The order in which the workers start their final operations.

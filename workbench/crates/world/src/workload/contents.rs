@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::value::RawValue;
 use serde_json::{Value as Json, json};
 
+use super::AnyWorkload;
 use super::WorkloadKind;
 use crate::json::abridge::{KeyTable, abridge, array};
 use crate::json::fields::Fields;
@@ -22,8 +23,9 @@ const KEY_DOES_NOT_EXIST: &str = "20";
 
 /// Requests that together read all of a node's data. Empty if the workload has no suitable reads, or if `history` uses
 /// too many keys.
-pub fn read_requests(workload: WorkloadKind, history: &History) -> Vec<Json> {
+pub fn read_requests(workload: AnyWorkload, history: &History) -> Vec<Json> {
     use WorkloadKind::*;
+    let Some(workload) = workload.built_in() else { return vec![] };
     let arguments = history.pairs().filter_map(|(_, invoked, _)| match &invoked.value {
         Value::Json(Json::Array(argument)) => Some(argument),
         _ => None,
@@ -57,14 +59,14 @@ impl Contents {
     /// Returns `None` if the reply reveals nothing.
     pub fn learn(
         &mut self,
-        workload: WorkloadKind,
+        workload: AnyWorkload,
         request: &RawValue,
         reply: &RawValue,
     ) -> Option<String> {
         use WorkloadKind::*;
         let reply = Fields::of(reply).ok()?;
         let read = |field| reply.text(field).filter(|_| reply.is("type", "read_ok"));
-        match workload {
+        match workload.built_in()? {
             Broadcast => return set(read("messages")?),
             GSet => return set(read("value")?),
             GCounter | PnCounter => return Some(abridge(read("value")?)),

@@ -1,8 +1,7 @@
 //! The interface for *custom workloads*, which users define, and the code that reports their results.
 //!
-//! [`WorkloadKind`] has no variant for custom workloads, because adding a variant would break existing programs. So a
-//! custom run uses [`PLACEHOLDER`] wherever it needs a `WorkloadKind`. The real workload is stored in the run's plan.
-//! The checker's [`Judgement`] is stored in the history.
+//! A custom workload's checker runs as soon as the run ends. Its [`Judgement`] is stored with the run, so that no later
+//! step needs the user's code.
 
 use std::fmt::Debug;
 use std::io::{self, BufRead};
@@ -11,7 +10,7 @@ use serde::Serialize;
 use serde_json::Value as Json;
 
 use super::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
-use super::{Workload, WorkloadKind, WorkloadOptions, WorkloadResults};
+use super::{Workload, WorkloadOptions, WorkloadResults};
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::json::value::JsonValue;
@@ -23,9 +22,6 @@ use crate::record::judgement::{Judgement, Objection, ObjectionKind};
 use crate::record::partitions::PartitionRecord;
 use crate::text::{counted, cut};
 use crate::time::Time;
-
-/// The built-in workload that stands in for a custom workload. `echo` is suitable because it needs no special handling.
-pub const PLACEHOLDER: WorkloadKind = WorkloadKind::Echo;
 
 const MAX_MESSAGE_CHARS: usize = 600;
 const MAX_BODY_CHARS: usize = 200;

@@ -53,7 +53,7 @@ use crate::record::jepsen;
 /// Defines [`WorkloadKind`] from the list of workloads.
 macro_rules! workloads {
     ($($(#[$meta:meta])* $kind:ident => $workload:expr,)*) => {
-        /// All workloads.
+        /// The built-in workloads.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
         #[serde(rename_all = "kebab-case")]
         pub enum WorkloadKind {
@@ -93,6 +93,60 @@ workloads! {
     TxnRwRegister => txn::REGISTERS,
     /// Transactions on lists satisfy a consistency model.
     TxnListAppend => txn::LISTS,
+}
+
+/// The workload of a run.
+#[derive(Debug, Clone, Copy)]
+pub enum AnyWorkload {
+    /// One of Maelstrom's workloads.
+    BuiltIn(WorkloadKind),
+    /// A workload that a user has defined.
+    Custom(&'static dyn CustomWorkload),
+}
+
+impl AnyWorkload {
+    /// The workload, unless it is custom.
+    pub fn built_in(self) -> Option<WorkloadKind> {
+        match self {
+            AnyWorkload::BuiltIn(kind) => Some(kind),
+            AnyWorkload::Custom(_) => None,
+        }
+    }
+
+    /// Whether a user has defined the workload.
+    pub fn is_custom(self) -> bool {
+        matches!(self, AnyWorkload::Custom(_))
+    }
+}
+
+impl Deref for AnyWorkload {
+    type Target = dyn Workload;
+
+    fn deref(&self) -> &(dyn Workload + 'static) {
+        match self {
+            AnyWorkload::BuiltIn(kind) => &**kind,
+            AnyWorkload::Custom(custom) => *custom,
+        }
+    }
+}
+
+/// No two workloads have the same name.
+impl PartialEq for AnyWorkload {
+    fn eq(&self, other: &AnyWorkload) -> bool {
+        self.name() == other.name()
+    }
+}
+
+impl PartialEq<WorkloadKind> for AnyWorkload {
+    fn eq(&self, kind: &WorkloadKind) -> bool {
+        self.built_in() == Some(*kind)
+    }
+}
+
+impl From<WorkloadKind> for AnyWorkload {
+    fn from(kind: WorkloadKind) -> AnyWorkload {
+        AnyWorkload::BuiltIn(kind)
+    }
 }
 
 /// Defines a workload: its operations, its clients and its checker.

@@ -3,15 +3,17 @@
 use clap::Args;
 use serde::{Deserialize, Serialize};
 
+use super::Workload;
 use super::txn::Model;
-use crate::numbers::whole;
+use crate::names::NodeNames;
+use crate::numbers::{fraction, whole};
 
 /// The upper limit for the flags that count keys, writes and transaction steps.
 const MAX_COUNT: u32 = 1_000_000;
 
-/// Flags about the keys and the transactions of a workload. [`Workload::flags`](super::Workload::flags) says which of
+/// Flags about the keys and the transactions of a workload. [`Workload::flags`] says which of
 /// these flags a workload accepts.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Args, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", default)]
 pub struct WorkloadOptions {
     /// How many keys clients use at a time [default: 10]
@@ -55,23 +57,49 @@ pub struct WorkloadOptions {
     /// plus 100 per operation]
     #[arg(long, value_name = "N", value_parser = whole(0..=u64::MAX))]
     pub max_search_steps: Option<u64>,
+
+    /// With --final-reads, read only from the first node. This avoids contention between the reads, but can't detect
+    /// nodes that disagree. --one-final-reader=false turns this off (not in Maelstrom)
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
+        default_missing_value = "true")]
+    pub one_final_reader: bool,
+
+    /// In lin-kv, send only reads and writes. Also forbid reads that report a written key as missing. --no-cas=false
+    /// turns this off (not in Maelstrom)
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
+        default_missing_value = "true")]
+    pub no_cas: bool,
+
+    /// In lin-kv and the txn workloads, the fraction of operations that are read-only, from 0 to 1 (not in Maelstrom)
+    #[arg(long, value_name = "FRACTION", value_parser = fraction)]
+    pub read_fraction: Option<f64>,
 }
 
 /// The settings that determine the clients' operations.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct SessionOptions {
-    /// How many nodes there are.
-    pub nodes: usize,
+    /// The nodes.
+    pub nodes: NodeNames,
     /// How many workers there are.
     pub workers: usize,
     /// The workload-specific flags.
     pub flags: WorkloadOptions,
+    /// How often a custom workload's client may resend a request after a timeout.
+    pub retries: u32,
+    /// Whether a `lin-kv` read must find a key once that key has been written. Maelstrom doesn't check this.
+    pub requires_keys: bool,
 }
 
 /// The default is five nodes with one worker each, as in Maelstrom.
 impl Default for SessionOptions {
     fn default() -> SessionOptions {
-        SessionOptions { nodes: 5, workers: 5, flags: WorkloadOptions::default() }
+        SessionOptions {
+            nodes: NodeNames::numbered(5),
+            workers: 5,
+            flags: WorkloadOptions::default(),
+            retries: 0,
+            requires_keys: false,
+        }
     }
 }
 
@@ -92,6 +120,11 @@ impl WorkloadOptions {
     pub fn of_models(names: &[ModelName]) -> WorkloadOptions {
         let consistency_models = names.iter().map(|name| name.0).collect();
         WorkloadOptions { consistency_models, ..WorkloadOptions::default() }
+    }
+
+    /// Whether only the first node gets the final reads of `workload`.
+    pub fn has_one_final_reader(&self, workload: &dyn Workload) -> bool {
+        self.one_final_reader && self.final_reads && workload.flags().contains(&"final-reads")
     }
 
     /// How many keys clients use at a time.

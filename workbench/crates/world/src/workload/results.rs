@@ -15,7 +15,6 @@ use super::checks::liveness::Liveness;
 use super::checks::malformed_replies::MalformedReplies;
 use super::checks::overload::Overload;
 use super::checks::reconfiguration::Reconfigurations;
-use super::checks::run_workload::RunWorkload;
 use super::checks::serving::{self, Serving};
 use super::checks::unanswered::FailureReasons;
 use super::checks::untested::Untested;
@@ -24,10 +23,10 @@ use super::checks::{Check, CombinedResults, bytes, costs, excuses};
 use super::explanation::clock_notes::mention_clocks;
 use super::explanation::{Reason, one_of_each_first};
 use super::set::{ValueOperation, ValuesResults};
-use super::{Explanation, Tile, WorkloadKind, WorkloadOptions};
+use super::{AnyWorkload, Explanation, Tile, WorkloadOptions};
 use crate::checker::{
-    Availability, AvailabilityResults, Exception, Finding, NetResults, StatsResults, Target,
-    Targets, Unreachable, Verdict, availability, exceptions, net, stats, targets,
+    Availability, AvailabilityResults, CheckFlags, Exception, Finding, NetResults, StatsResults,
+    Target, Targets, Unreachable, Verdict, availability, exceptions, net, stats, targets,
 };
 use crate::edn::Edn;
 use crate::names::NodeNames;
@@ -43,8 +42,8 @@ use crate::record::steady_state::Measurement;
 /// The record of a run, as input for the checks.
 #[derive(Debug, Clone, Copy)]
 pub struct Input<'a> {
-    /// The workload that the clients ran, or a placeholder if `history` has the judgement of a custom workload.
-    pub workload: WorkloadKind,
+    /// The workload that the clients ran.
+    pub workload: AnyWorkload,
     /// The nodes of the run.
     pub nodes: &'a NodeNames,
     /// Every operation.
@@ -64,6 +63,8 @@ pub struct Input<'a> {
     pub needs_evidence: bool,
     /// The limits on the run's cost.
     pub targets: Targets,
+    /// The flags of the optional checks. They are all off in a run that was stored without them.
+    pub checks: CheckFlags,
     /// The workload-specific flags.
     pub options: &'a WorkloadOptions,
 }
@@ -233,13 +234,13 @@ fn excuse_failures(results: &mut Results, input: &Input) {
 /// Runs the workload's own `check`, then the shared checks. For a custom workload, the history already holds the
 /// workload's result, so `check` isn't called.
 fn check_with(
-    check: impl Fn(WorkloadKind, &Input) -> Arc<dyn WorkloadResults>,
+    check: impl Fn(AnyWorkload, &Input) -> Arc<dyn WorkloadResults>,
     input: &Input,
 ) -> Results {
     let Input { history, nodes, .. } = *input;
-    let workload = match input.workload() {
-        RunWorkload::BuiltIn(kind) => check_built_in(|judged| check(kind, judged), input),
-        RunWorkload::Custom(judgement) => Arc::new(judgement.clone()),
+    let workload = match history.judgement() {
+        Some(judgement) => Arc::new(judgement.clone()),
+        None => check_built_in(|judged| check(input.workload, judged), input),
     };
 
     let unreachable = Unreachable::find(history, nodes, input.targets.excuse_outages);
@@ -294,7 +295,7 @@ fn check_built_in(
 fn check_stats(input: &Input, unreachable: Unreachable, has_liveness_check: bool) -> StatsResults {
     let excused = excuses::excused_kinds(input);
     let stats = stats::check(input.history, |kind| {
-        !has_liveness_check && input.workload().must_succeed(kind) && !excused.contains(&kind)
+        !has_liveness_check && input.workload.must_succeed(kind) && !excused.contains(&kind)
     });
 
     // Maelstrom has no outages. If they have kept a kind of operation from succeeding, the run says nothing about it.

@@ -7,7 +7,6 @@ use rand::rngs::StdRng;
 use serde_json::Value as Json;
 
 use super::Client;
-use crate::names::NodeNames;
 use crate::record::classification::is_success;
 use crate::record::history::{Event, History, Kind, Value};
 use crate::time::Time;
@@ -116,15 +115,6 @@ pub trait Session {
     fn data_bytes(&self, _history: &History) -> u64 {
         0
     }
-
-    /// Makes `fraction` of the operations read-only, and generates the rest as usual. Returns false if the workload
-    /// doesn't support this.
-    fn set_read_fraction(&mut self, _fraction: f64) -> bool {
-        false
-    }
-
-    /// Tells the session the nodes' names, and how often its clients may resend a request (`--retries`).
-    fn set_cluster(&mut self, _nodes: &NodeNames, _retries: u32) {}
 
     /// Creates a client for a new process. As in Jepsen, a *process* is a client's identity in the history.
     fn client(&self) -> Box<dyn Client>;

@@ -135,7 +135,7 @@ fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, Error> {
 fn faults(challenge: &Options) -> Vec<String> {
     let nemesis = challenge.nemesis.iter().filter_map(ValueEnum::to_possible_value);
     let chosen = challenge.faults.iter().filter_map(ValueEnum::to_possible_value);
-    let by_chance = [("loss", challenge.loss), ("duplicate", challenge.duplicate)];
+    let by_chance = [("loss", challenge.network.loss), ("duplicate", challenge.network.duplicate)];
     let by_chance = by_chance.into_iter().filter(|(_, chance)| *chance > 0.0);
     let named = nemesis.chain(chosen).map(|fault| fault.get_name().to_owned());
     let clock = challenge.has_clock_faults().then_some("clock");

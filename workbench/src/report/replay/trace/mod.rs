@@ -153,7 +153,7 @@ pub fn trace(message_window: &MessageWindow) -> String {
     let nodes = &info.nodes;
     let has_custom_names = *nodes != NodeNames::numbered(nodes.count());
     let mut trace = Trace {
-        workload: message_window.workload().name(),
+        workload: message_window.info.workload.name(),
         seed: info.seed,
         nodes: nodes.count(),
         names: has_custom_names.then_some(nodes),

@@ -34,7 +34,7 @@ pub(super) struct Convergence<'a> {
 impl<'a> Convergence<'a> {
     /// Prints what "behind" means. Returns `None` instead if the workload's reads don't show that.
     pub fn start(settings: &'a RunSettings, console: Arc<Console>) -> Option<Convergence<'a>> {
-        let reads = Reads::new(settings.workload, &settings.nodes)?;
+        let reads = Reads::new(settings.workload.built_in()?, &settings.nodes)?;
         console.line(lines::legend(&reads));
         Some(Convergence {
             reads,

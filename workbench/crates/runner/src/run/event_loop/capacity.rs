@@ -51,7 +51,7 @@ impl NodeQueue {
 impl EventLoop<'_> {
     /// Whether messages to `node` are subject to its capacity. Setting up a node takes none.
     pub(super) fn has_queue(&self, node: usize) -> bool {
-        self.plan.capacity.is_some()
+        self.settings.network.capacity.is_some()
             && self.status.phase != Phase::SetUp
             && self.nodes[node].has_answered_init
     }
@@ -100,7 +100,8 @@ impl EventLoop<'_> {
     }
 
     fn keep_busy(&mut self, node: usize, start: Instant) {
-        let until = start + Duration::from_secs(1) / self.plan.capacity.unwrap_or(u32::MAX);
+        let until =
+            start + Duration::from_secs(1) / self.settings.network.capacity.unwrap_or(u32::MAX);
         self.queues[node].busy_until = Some(until);
         self.queue.add(until, Scheduled::Dequeue(node));
     }
@@ -125,7 +126,7 @@ impl EventLoop<'_> {
 
     /// Records the state of the queues for the overload check. `healed` is the time at which the faults ended.
     pub fn record_queues(&mut self, healed: Time) {
-        let Some(capacity) = self.plan.capacity else { return };
+        let Some(capacity) = self.settings.network.capacity else { return };
         let (queues, now) = (self.queues.iter().map(|queue| queue.state).collect(), self.now());
         Queues::new(capacity, healed, queues).record(&mut self.history, now);
     }

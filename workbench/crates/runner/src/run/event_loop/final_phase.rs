@@ -28,7 +28,7 @@ impl EventLoop<'_> {
         let Some(mut operations) = self.session.final_operations() else { return };
         self.watchdog.without_rounds(|| operations.begin(&self.history));
         let (rng, mut order) = (self.plan.final_randomness(), self.plan.final_order());
-        if self.plan.has_one_final_reader {
+        if self.settings.session.flags.has_one_final_reader(&*self.settings.workload) {
             let (nodes, now) = (&self.settings.nodes, self.now());
             // Keep only the workers of node 0. Worker i talks to node i modulo the number of nodes.
             order.retain(|worker| worker.is_multiple_of(nodes.count()));

@@ -16,15 +16,20 @@ use super::{EventLoop, Scheduled};
 const TICK: Duration = Duration::from_millis(1);
 
 impl EventLoop<'_> {
-    /// Starts the liveness check at `start`, if the plan has one. Returns the check's end time.
+    /// Whether the run can have a partition, either in the main phase or in a liveness check.
+    pub(super) fn has_partitions(&self) -> bool {
+        self.plan.has_partitions() || self.liveness.is_some()
+    }
+
+    /// Starts the liveness check at `start`, if the run has one. Returns the check's end time.
     pub async fn start_liveness_check(&mut self, mut start: Time) -> Result<Option<Time>, Error> {
-        if let (Some(check), Some(operator)) = (&mut self.plan.liveness, &self.operator) {
+        if let (Some(check), Some(operator)) = (&mut self.liveness, &self.operator) {
             *check = check.among(&operator.membership.nodes(&[Standing::Member]));
         }
-        let Some(check) = self.plan.liveness.clone() else { return Ok(None) };
+        let Some(check) = self.liveness.clone() else { return Ok(None) };
         // Without latency, no message is ever in flight. So if a request shares this tick, its messages arrive first.
         let latest = self.history.pairs().last().map(|(_, invoked, _)| invoked.time);
-        if self.settings.conditions.latency.is_zero()
+        if self.settings.network.latency.is_zero()
             && latest.is_some_and(|time| self.now() < time + TICK)
         {
             start = self.now() + TICK;

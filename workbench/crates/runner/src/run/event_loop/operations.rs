@@ -132,7 +132,7 @@ impl EventLoop<'_> {
 
     /// How long a client waits for a reply, unless it chooses its own timeout.
     pub(super) fn client_timeout(&self) -> Duration {
-        self.settings.workload.timeout(self.settings.conditions.latency)
+        self.settings.workload.timeout(self.settings.network.latency)
     }
 
     /// Sends the next request of an operation, or completes it.

@@ -1,12 +1,10 @@
-//! Builds the parts of an event loop that depend on the run's plan.
+//! Builds the parts of an event loop that depend on the run's settings and plan.
 
 use world::network::Network;
 use world::plan::Plan;
 use world::record::history::History;
 use world::service::Services;
 use world::time::Time;
-use world::workload::Session;
-use world::workload::lin_kv::{session_requiring_keys, session_without_cas};
 
 use super::reconfigurations::Operator;
 use crate::cluster::Cluster;
@@ -35,7 +33,7 @@ pub(super) fn message_limits(
 
 pub(super) fn traffic_limits(settings: &RunSettings, plan: &Plan) -> TrafficLimits {
     let mut limits = TrafficLimits::new(&settings.nodes);
-    if let Some(target) = plan.max_msgs_per_op {
+    if let Some(target) = settings.targets.max_msgs_per_op {
         limits.set_target(target, operations(settings, plan), plan.end().since(Time::ZERO));
     }
     limits
@@ -54,42 +52,28 @@ fn operations(settings: &RunSettings, plan: &Plan) -> u64 {
 
 /// The network, which takes the faults of single messages out of `plan`.
 pub(super) fn network(settings: &RunSettings, plan: &mut Plan, seed: u64) -> Network {
-    let mut network = Network::new(settings.conditions, plan.take_faults(), seed);
+    let mut network = Network::new(settings.network.conditions(), plan.take_faults(), seed);
     if let Some(delays) = &plan.delays {
         network.track_delays(delays);
     }
-    if plan.has_fifo_links {
+    if settings.network.fifo {
         network.order_links();
     }
     network
 }
 
-/// The workload's session, which chooses the operations and creates the clients.
-pub(super) fn session(settings: &RunSettings, plan: &Plan) -> Box<dyn Session> {
-    let mut session = match plan.custom_workload {
-        Some(custom) => custom.session(&settings.session),
-        None if plan.is_without_cas => session_without_cas(&settings.session),
-        None if plan.requires_keys => session_requiring_keys(&settings.session),
-        None => settings.workload.session(&settings.session),
-    };
-    if let Some(fraction) = plan.read_fraction {
-        session.set_read_fraction(fraction);
-    }
-    session.set_cluster(&settings.nodes, plan.retries);
-    session
-}
-
-pub(super) fn services(plan: &Plan, seed: u64) -> Services {
+pub(super) fn services(settings: &RunSettings, seed: u64) -> Services {
     let mut services = Services::new(seed);
-    if plan.max_key_share.is_some() || plan.max_service_bytes.is_some() {
+    if settings.checks.max_key_share.is_some() || settings.checks.max_service_bytes.is_some() {
         services.count_writes();
     }
     services
 }
 
 /// The operator that requests membership changes. `None` if all nodes are members throughout the run.
-pub(super) fn operator(plan: &Plan, nodes: usize) -> Option<Operator> {
-    match plan.initial_members {
+pub(super) fn operator(settings: &RunSettings, plan: &Plan) -> Option<Operator> {
+    let nodes = settings.nodes.count();
+    match settings.faults.initial_members {
         Some(members) => Some(Operator::new(nodes, members)),
         None if plan.has_reconfigurations() => Some(Operator::new(nodes, nodes)),
         None => None,

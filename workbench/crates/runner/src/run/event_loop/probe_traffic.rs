@@ -15,7 +15,8 @@ pub(super) struct ProbeMeter {
 
 impl EventLoop<'_> {
     pub(super) fn start_probing(&mut self) {
-        if self.plan.limits_messages || self.plan.max_bytes_per_op.is_some() {
+        if self.settings.targets.max_msgs_per_op.is_some() || self.settings.checks.limits_traffic()
+        {
             self.probe_meter.start =
                 Some((self.journal.traffic().servers.messages, self.server_bytes));
         }

@@ -24,7 +24,7 @@ impl EventLoop<'_> {
     }
 
     pub(super) fn follow_convergence(&mut self) {
-        if self.console.interval().is_some() && self.plan.custom_workload.is_none() {
+        if self.console.interval().is_some() {
             self.convergence =
                 Convergence::start(self.settings, self.console.clone()).map(Box::new);
         }

@@ -195,8 +195,7 @@ impl EventLoop<'_> {
     /// majorities may need other nodes.
     pub async fn finish_reconfigurations(&mut self, mut end: Time) -> Result<Option<Time>, Error> {
         if self.has_pending_change() {
-            let limit =
-                self.plan.liveness.as_ref().map_or(Duration::ZERO, |check| 2 * check.limit());
+            let limit = self.liveness.as_ref().map_or(Duration::ZERO, |check| 2 * check.limit());
             let (since, deadline) = (end, end + limit.max(MIN_TIME_TO_FINISH));
             if self.status.partition.is_some() {
                 self.act(since, NemesisAction::Stop);

@@ -52,7 +52,7 @@ const MAX_UNSENT: usize = 100_000;
 impl EventLoop<'_> {
     /// Runs the check, if the plan has one. `healed` is the time at which the faults end.
     pub async fn check_serving(&mut self, healed: Time) -> Result<(), Error> {
-        let must_serve = self.plan.must_serve;
+        let must_serve = self.settings.must_serve;
         let is_required = must_serve != MustServe::None;
         let mut probes = None;
         if is_required && self.needs_serving_probes() {
@@ -77,10 +77,10 @@ impl EventLoop<'_> {
             })
         });
         let requires_successes =
-            self.plan.custom_workload.is_some() && !self.session.may_keep_refusing();
+            self.settings.workload.is_custom() && !self.session.may_keep_refusing();
         if probes.is_some()
             || is_required && needs_judging
-            || requires_successes && self.plan.liveness.is_some()
+            || requires_successes && self.liveness.is_some()
         {
             let now = self.now();
             let mut record = ServingRecord::new(must_serve, healed, probes);
@@ -93,7 +93,7 @@ impl EventLoop<'_> {
 
     /// Records how many planned operations were never sent. This uses up the plan, so it comes last in a run.
     pub fn record_unsent_operations(&mut self) {
-        if self.plan.liveness.is_none() && self.plan.must_serve == MustServe::None {
+        if self.liveness.is_none() && self.settings.must_serve == MustServe::None {
             return;
         }
         let rest = std::iter::from_fn(|| self.plan.next_operation(self.session.as_mut()));
@@ -108,7 +108,7 @@ impl EventLoop<'_> {
     fn has_had_faults(&self) -> bool {
         !self.partitions.is_empty()
             || self.network.has_had_faults()
-            || self.plan.capacity.is_some()
+            || self.settings.network.capacity.is_some()
             || self.operator.is_some()
             || !outages(&self.history).is_empty()
             || self.history.events().iter().any(|event| [HOLD, "clock"].contains(&event.f))
@@ -116,14 +116,14 @@ impl EventLoop<'_> {
 
     /// Whether the history leaves it open that the nodes have stopped serving.
     fn needs_serving_probes(&self) -> bool {
-        if !self.plan.has_serving_probes {
+        if self.settings.checks.must_serve.is_none() {
             return false;
         }
         if self.history.operations().is_empty() || !outages(&self.history).is_empty() {
             return true;
         }
         // Nodes that never reply, even without faults, have failed already. Don't keep their author waiting.
-        let has_faults = self.plan.has_partitions() || self.settings.conditions.loss > 0.0;
+        let has_faults = self.has_partitions() || self.settings.network.loss > 0.0;
         let is_silent = self.completions(0).all(|event| event.failure == Some(Failure::Timeout));
         let is_served = self.completions(0).all(|event| self.session.is_success(event));
         (has_faults || !is_silent) && (!is_served || self.has_untested_node())
@@ -134,7 +134,7 @@ impl EventLoop<'_> {
         let is_untested = |node| {
             !self.owed_kinds(&[node], 0).is_empty() || self.misses(&[node], 0).next().is_some()
         };
-        self.plan.must_serve == MustServe::EveryNode && (0..self.nodes.len()).any(is_untested)
+        self.settings.must_serve == MustServe::EveryNode && (0..self.nodes.len()).any(is_untested)
     }
 
     /// Probes the nodes, and stops at the first group of nodes that doesn't serve.
@@ -144,7 +144,8 @@ impl EventLoop<'_> {
             Some(operator) => operator.membership.nodes(&[Standing::Member]),
             None => (0..self.nodes.len()).collect(),
         };
-        let group = if self.plan.must_serve == MustServe::EveryNode { 1 } else { members.len() };
+        let group =
+            if self.settings.must_serve == MustServe::EveryNode { 1 } else { members.len() };
         let mut probes = ServingProbes {
             first: self.history.operations().len(),
             first_message: Some(self.journal.traffic().all.sent),
@@ -175,7 +176,7 @@ impl EventLoop<'_> {
     /// Probes `nodes` in turn until each kind of operation has succeeded at one of them, or the time is up.
     async fn probe_until_served(&mut self, nodes: &[usize]) -> Result<(), Error> {
         let first = self.history.operations().len();
-        let (deadline, mut backoff) = (self.now() + self.plan.serving_limit(), INITIAL_BACKOFF);
+        let (deadline, mut backoff) = (self.now() + self.settings.serving_limit(), INITIAL_BACKOFF);
         for round in 1.. {
             let start = self.history.operations().len();
             for &node in nodes {

@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
+use world::checker::PROBE_INTERVAL;
 use world::error::Error;
 use world::plan::downtime::DowntimeCheck;
 use world::plan::generator::{Assignment, ScheduledOperation};
-use world::plan::liveness::PROBE_INTERVAL;
 use world::plan::nemesis::NemesisAction;
 use world::record::history::Value;
 use world::record::steady_state::{DiskSizes, DiskWrites, Measurement, STEADY_STATE};
@@ -29,9 +29,10 @@ const READS: usize = 12;
 impl EventLoop<'_> {
     /// Runs the planned steady-state checks, if the cluster has passed the liveness check.
     pub async fn check_steady_state(&mut self) -> Result<(), Error> {
-        let (max_overhead, downtime) = (self.plan.max_disk_overhead, self.plan.downtime.clone());
-        let examines_disks = max_overhead.is_some() || self.plan.requires_write_free_reads;
-        let Some(liveness) = self.plan.liveness.clone() else { return Ok(()) };
+        let (max_overhead, downtime) =
+            (self.settings.checks.max_disk_overhead, self.downtime.clone());
+        let examines_disks = max_overhead.is_some() || self.settings.checks.write_free_reads;
+        let Some(liveness) = self.liveness.clone() else { return Ok(()) };
         if !(examines_disks || downtime.is_some()) || !has_passed_liveness_check(&self.history) {
             return Ok(());
         }
@@ -42,7 +43,7 @@ impl EventLoop<'_> {
         if let Some(max_overhead) = max_overhead {
             self.measure_disks(liveness.majority(), max_overhead).await?;
         }
-        if self.plan.requires_write_free_reads {
+        if self.settings.checks.write_free_reads {
             self.probe_reads(liveness.majority()).await?;
         }
         if let Some(check) = downtime {

@@ -11,7 +11,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::frequencies::{describe_outcomes, outcome_in_words, types_in_words};
-use super::run_workload::may_keep_refusing;
+use super::refusals::may_keep_refusing;
 use super::{Check, Priority};
 use crate::checker::Finding;
 use crate::edn::Edn;

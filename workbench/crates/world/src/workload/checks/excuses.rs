@@ -7,7 +7,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::run_workload::RunWorkload;
 use crate::checker::{Unreachable, stats};
 use crate::compact::CollectCompact;
 use crate::error_code::ErrorCode;
@@ -38,7 +37,9 @@ pub fn faults_explain(kind: &str, input: &Input) -> bool {
 /// Empty for Maelstrom's workloads, which keep Maelstrom's rule. Also empty if running nodes were asked, but nothing
 /// succeeded, unless the run had faults. The serving check then decides, and without it, `untested` warns.
 pub fn excused_kinds(input: &Input) -> Vec<&'static str> {
-    let RunWorkload::Custom(_) = input.workload() else { return vec![] };
+    if !input.workload.is_custom() {
+        return vec![];
+    }
     let history = input.history;
     let mut never_ok = stats::check(history, |_| true).never_ok;
     if never_ok.is_empty() {
@@ -96,7 +97,7 @@ impl<'a> Excuses<'a> {
             depends_on_others,
             absences: absences(history),
             partitions: partitions(history),
-            refusals: input.workload().refusals(history),
+            refusals: input.workload.correct_errors(history),
             first_success,
         }
     }
@@ -129,7 +130,7 @@ impl<'a> Excuses<'a> {
         // timeout, with no messages sent. So an "unavailable" reply is also a sign that there is no leader yet.
         let has_sign =
             self.depends_on_others || failure.code() == Some(ErrorCode::TemporarilyUnavailable);
-        self.input.workload().may_elect_leader() && is_new && has_sign
+        self.input.workload.may_elect_leader() && is_new && has_sign
     }
 
     /// Whether a fault may have affected `node` at some time between `from` and `to`.

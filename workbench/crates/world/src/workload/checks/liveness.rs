@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use super::no_progress::NoProgress;
 use super::one_node::OneNode;
-use super::run_workload::progress_test;
+use super::refusals::progress_test;
 use super::{Check, Priority};
 use crate::checker::Finding;
 use crate::edn::Edn;

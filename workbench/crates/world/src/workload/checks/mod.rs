@@ -23,7 +23,7 @@ mod no_progress;
 mod one_node;
 pub mod overload;
 pub mod reconfiguration;
-pub mod run_workload;
+mod refusals;
 mod sent_requests;
 pub mod serving;
 pub mod silence;

@@ -10,7 +10,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::frequencies::{describe_outcomes, outcome_in_words};
-use super::run_workload::progress_test;
+use super::refusals::progress_test;
 use crate::json::value::JsonValue;
 use crate::record::classification::liveness_probes;
 use crate::record::history::History;

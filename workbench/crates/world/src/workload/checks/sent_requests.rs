@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::run_workload::{RunWorkload, may_keep_refusing};
+use super::refusals::may_keep_refusing;
 use crate::checker::unreachable::failed_operations;
 use crate::compact::CollectCompact;
 use crate::record::classification::{
@@ -131,8 +131,8 @@ pub fn completed_requests(
 /// The refusals that count as answers, as indices of events in the history.
 fn credible_refusals(input: &Input, purposes: &[Purpose], end: Time) -> BTreeSet<usize> {
     // A built-in workload verifies its refusals itself.
-    let mut refusals = input.workload().refusals(input.history);
-    if matches!(input.workload(), RunWorkload::BuiltIn(_)) {
+    let mut refusals = input.workload.correct_errors(input.history);
+    if !input.workload.is_custom() {
         return refusals;
     }
 

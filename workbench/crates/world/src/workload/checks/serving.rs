@@ -25,7 +25,7 @@ use serde::Serialize;
 
 use super::faults::had_faults;
 use super::frequencies::{MAX_OUTCOME_CHARS, describe_outcomes, outcome_in_words};
-use super::run_workload::{RunWorkload, may_keep_refusing};
+use super::refusals::may_keep_refusing;
 use super::{Check, Priority};
 use crate::checker::stats::WorkloadCounts;
 use crate::checker::{Finding, Target, targets};
@@ -55,7 +55,7 @@ pub(super) fn abandoned_nodes(input: &Input, must_serve: MustServe) -> Vec<usize
     let last_outcomes = last_final_outcomes(input.history);
 
     // If the data can run out, an error about it is a proper end of the final requests.
-    let refusals = LazyCell::new(|| input.workload().refusals(input.history));
+    let refusals = LazyCell::new(|| input.workload.correct_errors(input.history));
     let mut abandoned = vec![];
     for (&node, last) in &last_outcomes {
         let has_given_up = last.failure.is_some()
@@ -93,8 +93,7 @@ pub(super) fn plausibly_refused(input: &Input) -> Vec<String> {
     let Some(probes) = ServingRecord::find(history).and_then(|(_, record)| record.probes) else {
         return vec![];
     };
-    let is_custom = matches!(input.workload(), RunWorkload::Custom(_));
-    if !is_custom || !may_keep_refusing(history) || !had_faults(history) {
+    if !input.workload.is_custom() || !may_keep_refusing(history) || !had_faults(history) {
         return vec![];
     }
 
@@ -169,7 +168,7 @@ pub fn missed_target(input: &Input) -> Option<Target> {
     let (_, record) = ServingRecord::find(input.history)?;
     let applies = record.must_serve == MustServe::EveryNode
         && record.is_fault_free
-        && !input.workload().may_elect_leader();
+        && !input.workload.may_elect_leader();
     let failures = WorkloadCounts::of(input.history).failures;
     if !applies || failures == 0 {
         return None;

@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::answers::MIN_SAMPLE;
 use super::downtime::Downtime;
 use super::excuses::excused_kinds;
-use super::run_workload::RunWorkload;
 use super::serving::{abandoned_nodes, plausibly_refused};
 use super::{Check, Priority};
 use crate::checker::unreachable::failed_operations;
@@ -58,7 +57,9 @@ impl Untested {
 /// A gap in a check that a flag has asked for.
 fn required_gap(input: &Input) -> Option<String> {
     let history = input.history;
-    let is_final_state_required = input.workload().requires_final_reads(input);
+    // In a custom workload, the serving check covers the final requests, unless the user has turned it off.
+    let is_final_state_required =
+        !input.workload.is_custom() && (input.strict || input.options.final_reads);
     disks(history)
         .or_else(|| side_channel(input).filter(|_| input.needs_evidence))
         .or_else(|| unasked_nodes(history))
@@ -78,7 +79,7 @@ fn other_gap(input: &Input) -> Option<String> {
 
 /// Nodes that share data without messages escape the network's latency, faults and counts.
 fn side_channel(input: &Input) -> Option<String> {
-    let RunWorkload::BuiltIn(workload) = input.workload() else { return None };
+    let workload = input.workload.built_in()?;
     let is_silent = input.nodes.count() > 1 && input.traffic.servers.sent == 0;
     (is_silent && workload.has_spread(input.history)).then(|| {
         "the network, because data reached other nodes without any message. Don't share files, sockets or statics".into()
@@ -123,7 +124,7 @@ fn refused_kinds(input: &Input) -> Option<String> {
 }
 
 fn final_state(input: &Input) -> Option<String> {
-    let may_have_leader = input.workload().may_elect_leader();
+    let may_have_leader = input.workload.may_elect_leader();
     let must_serve = if may_have_leader { MustServe::Cluster } else { MustServe::EveryNode };
     let nodes = abandoned_nodes(input, must_serve);
     if nodes.is_empty() {

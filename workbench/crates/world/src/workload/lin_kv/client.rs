@@ -12,7 +12,7 @@ use crate::record::history::{Failure, History, Kind, Value};
 use crate::time::Time;
 use crate::workload::client::{fields, read, unreadable};
 use crate::workload::session::{is_made_read_only, possible_effects};
-use crate::workload::{Client, ClientStep, MalformedReply, Request, Session};
+use crate::workload::{Client, ClientStep, MalformedReply, Request, Session, SessionOptions};
 
 /// How many operations a key gets before a new key replaces it. Each operation with an unknown outcome makes the
 /// linearizability search harder, so a key must not collect too many of them.
@@ -36,25 +36,15 @@ pub struct KeySession {
 
 impl KeySession {
     /// Creates a session that uses `keys` keys at a time.
-    pub fn new(keys: usize) -> KeySession {
+    pub fn new(keys: usize, options: &SessionOptions) -> KeySession {
         let next = keys.max(1) as i64;
         KeySession {
             keys: (0..next).map(|key| (key, OPERATIONS_PER_KEY)).collect(),
             next,
-            has_cas: true,
-            reads_nothing: false,
-            read_fraction: None,
+            has_cas: !options.flags.no_cas,
+            reads_nothing: options.requires_keys || options.flags.no_cas,
+            read_fraction: options.flags.read_fraction,
         }
-    }
-
-    /// Makes the clients send writes instead of compare-and-sets. This also implies `requiring_keys`.
-    pub fn without_cas(self) -> KeySession {
-        KeySession { has_cas: false, ..self.requiring_keys() }
-    }
-
-    /// Requires every read to find a value once its key has been written.
-    pub fn requiring_keys(self) -> KeySession {
-        KeySession { reads_nothing: true, ..self }
     }
 
     fn key(&mut self, rng: &mut StdRng) -> i64 {
@@ -146,11 +136,6 @@ impl Session for KeySession {
         Json::Object(data).to_string().len() as u64
     }
 
-    fn set_read_fraction(&mut self, fraction: f64) -> bool {
-        self.read_fraction = Some(fraction);
-        true
-    }
-
     fn client(&self) -> Box<dyn Client> {
         Box::new(KeyClient { reads_nothing: self.reads_nothing })
     }
@@ -221,13 +206,18 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
+    use crate::names::NodeNames;
     use crate::random;
+    use crate::workload::WorkloadKind;
     use crate::workload::client::ending;
-    use crate::workload::{SessionOptions, WorkloadKind};
 
     #[test]
     fn half_the_operations_are_reads_and_each_key_gets_a_hundred() {
-        let options = SessionOptions { nodes: 3, workers: 12, ..SessionOptions::default() };
+        let options = SessionOptions {
+            nodes: NodeNames::numbered(3),
+            workers: 12,
+            ..SessionOptions::default()
+        };
         let mut session = WorkloadKind::LinKv.session(&options);
         let mut rng = random::generator(1, "test");
         let (mut names, mut keys) = (BTreeMap::new(), BTreeMap::new());
@@ -247,8 +237,11 @@ mod tests {
     }
 
     fn exchange(f: &str, value: Json, reply: &str) -> (Json, String) {
-        let request = KeySession::new(1).request(f, Some(&value)).unwrap();
-        let ClientStep::Send(body) = KeySession::new(1).client().ask(&request) else {
+        let request =
+            KeySession::new(1, &SessionOptions::default()).request(f, Some(&value)).unwrap();
+        let ClientStep::Send(body) =
+            KeySession::new(1, &SessionOptions::default()).client().ask(&request)
+        else {
             panic!("{request:?}")
         };
         (body, ending(WorkloadKind::LinKv, &request, reply))
@@ -278,7 +271,7 @@ mod tests {
 
     #[test]
     fn an_invalid_argument_is_rejected() {
-        let mut session = KeySession::new(1);
+        let mut session = KeySession::new(1, &SessionOptions::default());
         for (f, value) in [
             ("read", json!([0, 1])),
             ("read", json!("0")),

@@ -27,20 +27,6 @@ use crate::record::history::{History, Value};
 /// The `lin-kv` workload.
 pub struct LinKvWorkload;
 
-/// The session for `--no-cas`: like [`session_requiring_keys`], but with only reads and writes.
-pub fn session_without_cas(options: &SessionOptions) -> Box<dyn Session> {
-    Box::new(key_session(options).without_cas())
-}
-
-/// The session for `--consensus` and `--strict`. Once a key has been written, every read of that key must find a value.
-pub fn session_requiring_keys(options: &SessionOptions) -> Box<dyn Session> {
-    Box::new(key_session(options).requiring_keys())
-}
-
-fn key_session(options: &SessionOptions) -> KeySession {
-    KeySession::new(options.workers / LinKvWorkload.worker_group(options.nodes))
-}
-
 impl Workload for LinKvWorkload {
     fn name(&self) -> &'static str {
         "lin-kv"
@@ -51,7 +37,7 @@ impl Workload for LinKvWorkload {
     }
 
     fn flags(&self) -> &'static [&'static str] {
-        &["max-search-steps"]
+        &["max-search-steps", "no-cas", "read-fraction"]
     }
 
     fn worker_group(&self, nodes: usize) -> usize {
@@ -105,7 +91,8 @@ impl Workload for LinKvWorkload {
     }
 
     fn session(&self, options: &SessionOptions) -> Box<dyn Session> {
-        Box::new(key_session(options))
+        let keys = options.workers / self.worker_group(options.nodes.count());
+        Box::new(KeySession::new(keys, options))
     }
 
     fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {

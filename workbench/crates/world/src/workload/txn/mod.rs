@@ -55,6 +55,8 @@ impl Workload for Transactional {
             "max-search-steps",
             "max-staleness",
             "final-reads",
+            "one-final-reader",
+            "read-fraction",
         ]
     }
 

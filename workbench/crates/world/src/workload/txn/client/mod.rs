@@ -33,15 +33,15 @@ pub struct TransactionSession {
     pool: Vec<usize>,
     /// How many writes each key has had, indexed by key.
     writes: Vec<u32>,
-    read_fraction: Option<f64>,
 }
 
 impl TransactionSession {
     pub fn new(objects: Objects, options: &SessionOptions) -> TransactionSession {
-        let SessionOptions { nodes, flags: options, .. } = options.clone();
+        let nodes = options.nodes.count();
+        let options = options.flags.clone();
         let keys = options.key_count() as usize;
         let (pool, writes) = ((0..keys).collect(), vec![0; keys]);
-        TransactionSession { objects, nodes, options, pool, writes, read_fraction: None }
+        TransactionSession { objects, nodes, options, pool, writes }
     }
 
     fn micro_operation(&mut self, is_read_only: bool, rng: &mut StdRng) -> Json {
@@ -70,7 +70,7 @@ impl Session for TransactionSession {
     fn next(&mut self, _at: Time, rng: &mut StdRng) -> Request {
         let (min, max) = (self.options.min_txn_length(), self.options.max_txn_length());
         let length = rng.random_range(min.min(max)..=max);
-        let is_read_only = is_made_read_only(self.read_fraction, rng);
+        let is_read_only = is_made_read_only(self.options.read_fraction, rng);
         let transaction = (0..length).map(|_| self.micro_operation(is_read_only, rng)).collect();
         Request { f: "txn", value: Some(transaction) }
     }
@@ -126,11 +126,6 @@ impl Session for TransactionSession {
 
     fn data_bytes(&self, history: &History) -> u64 {
         data_bytes(history)
-    }
-
-    fn set_read_fraction(&mut self, fraction: f64) -> bool {
-        self.read_fraction = Some(fraction);
-        true
     }
 
     fn client(&self) -> Box<dyn Client> {

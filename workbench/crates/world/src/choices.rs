@@ -10,8 +10,8 @@ use clap::{Arg, Command, Error, ValueEnum};
 #[derive(Clone)]
 pub struct Name<T>(PhantomData<T>);
 
-impl<T> Name<T> {
-    pub fn new() -> Name<T> {
+impl<T> Default for Name<T> {
+    fn default() -> Name<T> {
         Name(PhantomData)
     }
 }
