@@ -4,7 +4,6 @@ use std::path::Path;
 
 use anstyle::Style;
 use world::error::Error;
-use world::record::history::History;
 use world::text::wrap;
 use world::workload::{Explanation, Results};
 
@@ -17,7 +16,6 @@ use crate::output::stricter::notes_on_run;
 pub(crate) fn render_summary(
     info: &RunInfo,
     results: &Results,
-    history: &History,
     rows: &str,
     explanation: &Explanation,
     store: &Path,

@@ -223,8 +223,8 @@ fn a_leader_that_does_not_forward_meets_the_smallest_downtime_limit() {
 fn one_churn_seed_in_three_checks_downtime_unless_the_flag_is_fixed() {
     let checks = |more: &str| {
         let options: Options = churn(more).parse().unwrap();
-        let plan = |seed| options.for_seed(seed).plan(seed).unwrap();
-        (1..=60).filter_map(|seed| Some(options.downtime_check(seed)?.links())).collect::<Vec<_>>()
+        let check = |seed| options.for_seed(seed).downtime_check(seed);
+        (1..=60).filter_map(|seed| Some(check(seed)?.links())).collect::<Vec<_>>()
     };
     // Half of these twenty seeds are races.
     assert_eq!(checks("").len(), 10);

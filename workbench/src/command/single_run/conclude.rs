@@ -61,7 +61,6 @@ pub fn conclude(
     Ok(render_summary(
         &run.info,
         results,
-        &run.history,
         &run.extra_rows(story),
         &explanation,
         store.shown(),

@@ -21,7 +21,6 @@ use world::record::states::{NodeTrack, Track};
 use world::record::values_in::values_in;
 use world::time::Time;
 use world::workload::Explanation;
-use world::workload::Workload;
 
 use self::revealed::Revealed;
 pub(super) use self::volume::{MAX_BODY_BYTES, Volume};
