@@ -132,7 +132,7 @@ impl<'a> Translator<'a> {
     }
 
     pub fn lab_step(&mut self, Step { at, action }: &Step) -> LabStep {
-        let (nodes, workload) = (&self.options.nodes, self.options.workload());
+        let (nodes, workload) = (&self.options.nodes, self.options.workload);
         let name = |node: usize| nodes[node].to_owned();
         let what = match action {
             Action::Operation { assignment, f, value } => {
@@ -190,7 +190,7 @@ impl<'a> Translator<'a> {
     }
 
     pub fn entry(&mut self, step: &LabStep) -> Result<ScenarioEntry, Error> {
-        let (nodes, workload) = (&self.options.nodes, self.options.workload());
+        let (nodes, workload) = (&self.options.nodes, self.options.workload);
         let at = time(step.at)?;
         let action = match &step.what {
             Intervention::Ask { node, worker, op, value } => {
