@@ -19,7 +19,7 @@ pub(super) enum Format {
     V0 = 0,
     /// All later releases that stored no number.
     V1 = 1,
-    /// Every run stores how it was judged, and its race.
+    /// Every run stores how it was judged, its race, and the incident that ended it.
     V2 = 2,
 }
 

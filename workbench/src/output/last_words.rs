@@ -8,26 +8,23 @@
 //! ```
 
 use runner::cluster::backtrace::without_backtraces;
-use runner::cluster::failure;
+use runner::cluster::log_line;
+use world::error::NodeFailure;
 
 /// Describes how a node failed, without the node's name, the time or other numbers. `exception` is the message of the last
 /// exception in the node's output, if there is one.
-pub(super) fn manner_of_failure(
-    what: &str,
-    recent_output: &[(&str, Vec<String>)],
-    exception: Option<&str>,
-) -> String {
-    let mut manner = failure::summary(what).to_owned();
+pub(super) fn manner_of_failure(failure: &NodeFailure, exception: Option<&str>) -> String {
+    let mut manner = failure.summary();
     // If the node is still running, its latest output says nothing about the failure.
-    if !failure::has_ended(what) {
+    if failure.exit().is_none() {
         return words(&manner);
     }
-    for (stream, lines) in recent_output {
+    for (stream, lines) in &failure.recent_output {
         let lines = without_backtraces(lines).into_iter();
         let mut lines = lines.map(|line| line.trim()).filter(|line| !line.is_empty());
         let mut last = lines.next_back().unwrap_or_default();
         // The workbench's own note says how the process of a simulated node ended.
-        if failure::is_process_note(last) {
+        if log_line::is_process_note(last) {
             manner += last;
             last = lines.next_back().unwrap_or_default();
         }
@@ -50,11 +47,26 @@ pub(crate) fn words(line: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use world::error::{Exit, FailureCause, Moment};
+    use world::time::Time;
+
     use super::*;
 
-    fn exit(status: u8, stream: &str, last: &str) -> String {
-        let what = format!("exited with status {status}, 0.{status}00 s into the run");
-        manner_of_failure(&what, &[(stream, vec!["ready".into(), last.into()])], None)
+    fn exit(status: i32, stream: &'static str, last: &str) -> String {
+        let cause = FailureCause::Ended {
+            exit: Exit::Status(status),
+            program_note: String::new(),
+            is_after_last_operation: false,
+        };
+        let failure = NodeFailure {
+            node: "n0".to_owned(),
+            cause,
+            when: Moment::At(Time::ZERO),
+            has_loaded_torn_write: false,
+            details: String::new(),
+            recent_output: vec![(stream, vec!["ready".into(), last.into()])],
+        };
+        manner_of_failure(&failure, None)
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::io::{BufRead, Read};
 use std::iter;
 
 use common::excerpt;
-use runner::cluster::failure::panicked;
+use runner::cluster::log_line::panicked;
 use serde_json::Value as Json;
 use world::error::Error;
 use world::names::NodeNames;
@@ -201,10 +201,9 @@ impl FatalException {
     /// Identifies the bug behind a node's failure, even if the node died without an exception. Returns `None` if
     /// `error` isn't a node's failure.
     pub fn signature_in(error: &Error) -> Option<String> {
-        let Error::Node { what, recent_output, .. } = error else { return None };
+        let Error::Node(failure) = error else { return None };
         let exception = FatalException::in_error(&error.to_string());
-        let manner =
-            manner_of_failure(what, recent_output, exception.as_ref().map(|found| &*found.message));
+        let manner = manner_of_failure(failure, exception.as_ref().map(|found| &*found.message));
         Some(format!("{manner} {}", exception.map(|found| found.signature()).unwrap_or_default()))
     }
 }

@@ -1,6 +1,6 @@
 //! Keeps a panic or a rejection from appearing twice: in a run's story or error, and again in a row below it.
 
-use runner::cluster::failure::panicked;
+use runner::cluster::log_line::panicked;
 
 /// Output that the user has already seen.
 pub(crate) struct ShownText(String);

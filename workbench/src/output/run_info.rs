@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use workbench_make::Invocation;
 use world::checker::{Availability, Targets, Verdict};
-use world::error::Error;
+use world::error::{Error, Incident};
 use world::names::NodeNames;
 use world::record::history::History;
 use world::record::invalid_output::InvalidOutput;
@@ -48,6 +48,9 @@ pub struct RunInfo {
     pub workload_options: WorkloadOptions,
     /// How the run ended.
     pub outcome: RunOutcome,
+    /// What the nodes did, if they have ended the run without a verdict.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub incident: Option<Incident>,
     /// Warnings that the verdict may be misleading. Each is a sentence or two.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub caveats: Vec<String>,
@@ -95,7 +98,7 @@ impl RunInfo {
         options: &Options,
         seed: u64,
         recording: &Recording,
-        outcome: RunOutcome,
+        ending: Result<Verdict, &Error>,
     ) -> RunInfo {
         RunInfo {
             workload: options.workload,
@@ -108,7 +111,8 @@ impl RunInfo {
             needs_evidence: options.strict,
             targets: options.targets,
             workload_options: options.workload_options.clone(),
-            outcome,
+            outcome: RunOutcome::of(ending),
+            incident: ending.err().and_then(Error::incident),
             caveats: vec![],
             panics: panics_in_activity(
                 recording.history.activity().unwrap_or_default(),
@@ -171,6 +175,15 @@ impl RunInfo {
             needs_evidence: self.needs_evidence,
             targets: self.targets,
             options: &self.workload_options,
+        }
+    }
+}
+
+impl RunOutcome {
+    pub(crate) fn of(ending: Result<Verdict, &Error>) -> RunOutcome {
+        match ending {
+            Ok(verdict) => verdict.into(),
+            Err(error) => RunOutcome::NoVerdict(error.to_string()),
         }
     }
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use world::checker::{Finding, Verdict};
+use world::error::Incident;
 use world::network::partition::PartitionShape;
 use world::text::{counted, escape_control};
 use world::time::Time;
@@ -18,6 +19,9 @@ pub struct SeedOutcome {
     /// Why the run did not finish.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
+    /// What the nodes did, if they have caused the `error`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub incident: Option<Incident>,
     /// Whether the run was stopped because it would never have finished, due to a message storm, a blocked thread or a
     /// limit on resources.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

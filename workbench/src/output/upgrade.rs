@@ -7,7 +7,7 @@ use clap::ValueEnum;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 use world::checker::Availability;
-use world::error::Error;
+use world::error::{Error, Incident, IncidentKind};
 use world::json::fields::without_place;
 use world::json::file::{read_list, read_value};
 
@@ -95,6 +95,9 @@ pub fn run(store: &Store) -> Result<Json, Error> {
     }
     if format < Format::V2 {
         run_to_v2(&mut run);
+        if let Some(incident) = incident_in_error(&run) {
+            run["incident"] = json!(incident);
+        }
     }
     Ok(run)
 }
@@ -146,6 +149,31 @@ fn run_to_v2(run: &mut Json) {
     if let Some(race) = NamedRace::value_variants().iter().find(is_named) {
         fields.insert("race".to_owned(), json!(race));
     }
+}
+
+/// Before format 2, only the text of a run's error said that a node had failed:
+///
+/// ```text
+/// n0 exited with status 1, 3.200 s into the run
+/// ```
+fn incident_in_error(run: &Json) -> Option<Incident> {
+    const PHRASES: [(&str, IncidentKind); 7] = [
+        ("did not answer", IncidentKind::FailedSetUp),
+        ("is not reading", IncidentKind::NotReading),
+        ("--no-services", IncidentKind::ServiceCall),
+        ("--max-service-bytes", IncidentKind::ServiceCall),
+        ("exited with", IncidentKind::Exit),
+        ("was killed by", IncidentKind::Exit),
+        ("ended by itself", IncidentKind::Exit),
+    ];
+    let (node, what) = run["outcome"]["no-verdict"].as_str()?.lines().next()?.split_once(' ')?;
+    if !run["nodes"].as_array()?.contains(&json!(node)) {
+        return None;
+    }
+    let (_, kind) = PHRASES.into_iter().find(|(phrase, _)| what.contains(phrase))?;
+    let before_unit = what.split_once(" s into the run").map(|(before, _)| before);
+    let at = before_unit.and_then(|text| text.rsplit(' ').next()?.parse().ok());
+    Some(Incident { kind, node: Some(node.to_owned()), at })
 }
 
 /// The availability that the run required, according to `--availability` in its command line. A recorded `make` command
@@ -338,5 +366,21 @@ mod tests {
         assert_eq!((read.issued().count_ones(..), read.others().len()), (1, 2));
         let failure = history.events()[1].failure.as_ref().unwrap();
         assert_eq!(failure.in_words(), "its type is wrong");
+    }
+
+    #[test]
+    fn the_incident_of_an_old_run_is_found_in_its_error() {
+        let incident = |error: &str| {
+            json!(incident_in_error(&json!({"nodes": ["n0"], "outcome": {"no-verdict": error}})))
+        };
+        assert_eq!(
+            incident("n0 exited with status 1, 3.200 s into the run\n\nIt did not answer"),
+            json!({"kind": "exit", "node": "n0", "at": 3_200_000_000_u64})
+        );
+        assert_eq!(
+            incident("n0 did not answer with init_ok: the helper exited with status 1"),
+            json!({"kind": "failed-set-up", "node": "n0"})
+        );
+        assert_eq!(incident("cargo exited with status 1"), Json::Null);
     }
 }

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::Write;
 
-use runner::cluster::failure;
+use runner::cluster::log_line;
 use runner::system::LoggedProblem;
 use world::checker::{Finding, Verdict};
 use world::error::Error;
@@ -16,7 +16,7 @@ use world::workload::Results;
 use crate::options::Options;
 use crate::output::last_words::words;
 use crate::output::panics::{first_panic_in, log_lines, panics_in};
-use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::output::run_info::RunInfo;
 use crate::run::{FinishedRun, KeptJournal};
 use crate::store::Store;
 
@@ -60,9 +60,7 @@ impl ProcessRun {
     pub(super) fn blames_nodes(&self) -> bool {
         match &self.outcome {
             Ok(results) => results.verdict == Verdict::Invalid,
-            Err(error) => {
-                matches!(error, Error::Node { .. } | Error::Storm { .. } | Error::Stalled { .. })
-            }
+            Err(error) => error.incident().is_some(),
         }
     }
 
@@ -99,10 +97,7 @@ impl ProcessRun {
     }
 
     fn info(&self) -> RunInfo {
-        let ending = match &self.outcome {
-            Ok(results) => results.verdict.into(),
-            Err(error) => RunOutcome::NoVerdict(error.to_string()),
-        };
+        let ending = self.outcome.as_ref().map(|results| results.verdict);
         RunInfo {
             panics: self.panics(),
             ..RunInfo::new(&self.options, self.seed, &self.recording, ending)
@@ -119,7 +114,7 @@ impl ProcessRun {
         let lines = self.logs.iter().flat_map(|log| log_lines(&log[..]));
         let exceptions = self.logs.iter().flat_map(|log| panics_in(&log[..]));
         let exceptions = exceptions.map(|message| LoggedProblem::Panic(words(&message)));
-        lines.filter_map(|line| failure::logged_problem(&line)).chain(exceptions).collect()
+        lines.filter_map(|line| log_line::logged_problem(&line)).chain(exceptions).collect()
     }
 
     /// Writes the journal and the logs into `store`. Returns the run, so that the caller can write the other files.

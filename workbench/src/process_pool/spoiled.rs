@@ -13,11 +13,11 @@
 //! suppose that the target is 400 ms, and that a thread waited for a processor 10% of the time. Load may then explain
 //! a latency of 440 ms, but not a latency of 500 ms.
 
-use runner::cluster::failure;
 use runner::cluster::watchdog::Delay;
 use rustix::io::Errno;
+use rustix::process::Signal;
 use world::checker::{Finding, Target, Verdict};
-use world::error::Error;
+use world::error::{Error, Exit, FailureCause};
 use world::workload::Results;
 
 use crate::run::cannot_judge;
@@ -83,7 +83,9 @@ pub(super) fn by_load(
             )
         }),
         // Load can explain only a timeout. A node that exits or sends a wrong reply has a bug under any load.
-        (Err(Error::Node { what, .. }), Some(delay)) if failure::is_timeout(what) => {
+        (Err(Error::Node(failure)), Some(delay))
+            if matches!(failure.cause, FailureCause::NoReply { .. }) =>
+        {
             Some(withdrawn_verdict(delay, busy_waiting))
         }
         (Err(_), _) => None,
@@ -116,7 +118,7 @@ pub(super) fn is_shortage(error: &Error) -> bool {
             Some(Errno::MFILE | Errno::NFILE | Errno::AGAIN | Errno::NOMEM)
         ),
         // The kernel sends SIGKILL to a process when memory runs out.
-        Error::Node { what, .. } => failure::is_sigkill(what),
+        Error::Node(failure) => failure.exit() == Some(&Exit::Signal(Signal::KILL.as_raw())),
         _ => false,
     }
 }

@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use runner::cluster::failure;
 use world::checker::Finding;
 use world::endpoint::Endpoint;
+use world::error::{Incident, IncidentKind};
 use world::record::claims::Conflict;
 use world::record::history::{Event, History, Operation, Value};
 use world::record::liveness::probes;
@@ -229,18 +229,26 @@ pub(crate) fn node_events(info: &RunInfo, conflict: Option<&Conflict>) -> Vec<No
     claims.chain(crash(info)).collect()
 }
 
-/// The node failure that ended the run. A stored run has only the error's text, so this function parses text such as
-/// `n0 exited with status 1, 3.200 s into the run`. If the text has no time, the time of the node's last restart is
-/// used.
+/// The node failure that ended the run, unless that happened during set-up.
 pub(crate) fn crash(info: &RunInfo) -> Option<NodeEvent> {
-    /// The text rounds the time to milliseconds, so the crash may have happened up to this much later.
-    const ROUNDING: Duration = Duration::from_micros(499);
-    let RunOutcome::NoVerdict(error) = &info.outcome else { return None };
-    let (name, what) = error.lines().next()?.split_once(' ')?;
-    let restart = || info.outages.iter().rfind(|outage| outage.node == name)?.until;
-    let (node, at): (usize, Time) =
-        (info.nodes.place(name)?, failure::time_of(what).or_else(restart)?);
-    Some(NodeEvent { node, at: at + ROUNDING, action: "fails".to_owned() })
+    let Incident { kind, node, at } = info.incident.as_ref()?;
+    let name = node.as_ref()?;
+    let at = match kind {
+        IncidentKind::Exit | IncidentKind::NotReading | IncidentKind::ServiceCall => (*at)?,
+        // What matters is the restart, and not the timeout that follows it.
+        IncidentKind::FailedSetUp => {
+            info.outages.iter().rfind(|outage| outage.node == *name)?.until?
+        }
+        IncidentKind::Storm | IncidentKind::Runaway => return None,
+    };
+    let node = info.nodes.place(name)?;
+    Some(NodeEvent { node, at: end_of_millisecond(at), action: "fails".to_owned() })
+}
+
+/// The last moment that is printed as the same time as `at`. A crash appears there, after the other events of that time.
+fn end_of_millisecond(at: Time) -> Time {
+    let millis = (at.seconds() * 1000.0).round();
+    Time::from_millis(millis as i64) + Duration::from_micros(499)
 }
 
 /// The IDs of at most `max` messages that led to the symptoms. `messages` must be in sending order.

@@ -9,7 +9,7 @@
 //! because they are mistakes in the server's types, and a retry can't succeed.
 
 use common::{ErrorCode, excerpt};
-use runner::cluster::failure::{
+use runner::cluster::log_line::{
     came_before_init, serde_error, unanswered_rejection, unreadable_input, unreadable_reply,
 };
 use serde::Deserialize;

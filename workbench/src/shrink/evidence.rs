@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use world::checker::Verdict;
 use world::compact::IndexMap;
 use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use world::record::journal::Fate;
@@ -10,7 +11,7 @@ use world::time::Time;
 
 use super::case::Case;
 use super::failure::FailureKind;
-use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::output::run_info::RunInfo;
 use crate::report::violation::is_in_focus;
 use crate::run::{FinishedRun, KeptJournal, check_scenario};
 use crate::shrink::search::invocations;
@@ -50,7 +51,7 @@ pub fn clues_in_history(case: &Case, failure: FailureKind, recording: &Recording
     const MAX_CLUES: usize = 30;
     let has_verdict = matches!(failure, FailureKind::Found(_));
     let run = FinishedRun {
-        info: RunInfo::new(&case.options, case.seed, recording, RunOutcome::Invalid),
+        info: RunInfo::new(&case.options, case.seed, recording, Ok(Verdict::Invalid)),
         history: Cow::Borrowed(&recording.history),
         results: has_verdict.then(|| check_scenario(recording, &case.options)),
         journal: KeptJournal::InMemory("".into()),

@@ -48,11 +48,13 @@ impl FailureKind {
     /// if the run stalled, because every attempt to shrink a stalled run would take seconds.
     pub fn of_error(error: &Error) -> Option<FailureKind> {
         match error {
-            Error::Node { .. } => Some(FailureKind::NodeFailed),
-            Error::Storm { .. } => Some(FailureKind::Storm),
-            Error::System { .. } | Error::Stalled { .. } | Error::Asked(_) | Error::Interrupted => {
-                None
-            }
+            Error::Node(_) => Some(FailureKind::NodeFailed),
+            Error::Storm(_) => Some(FailureKind::Storm),
+            Error::System { .. }
+            | Error::Runaway(_)
+            | Error::TooFewSuccesses
+            | Error::Asked(_)
+            | Error::Interrupted => None,
         }
     }
 }

@@ -82,11 +82,6 @@ const MISSED_TARGETS: FailureKind = FailureKind::Found(Finding::MISSED_TARGETS);
 /// If a node runs in its own process, each switch to that process counts as several messages.
 pub const MAX_MESSAGES: u64 = 10_000_000;
 
-/// The error for a run whose only problem is that too few operations succeeded. Such a run can't be shrunk: it passes
-/// once it is turned into a scenario, because scenarios are judged more leniently.
-pub(crate) const TOO_FEW_SUCCESSES: &str = "this run fails only because too few operations succeeded, which can happen \
-    to a correct server in a short or faulty run. Try a longer --time-limit, or fewer faults";
-
 /// The longest scenario that is printed in full, in lines.
 const MAX_SCENARIO_LINES: usize = 40;
 
@@ -265,11 +260,11 @@ pub fn shrink(
             let seeded = judge_run(program.clone(), options, seed)?;
             let is_statistical =
                 FailureKind::of(&seeded.results).is_some_and(FailureKind::is_statistical);
-            return Err(Error::Asked(if is_statistical {
-                TOO_FEW_SUCCESSES.into()
-            } else {
-                not_failing(Verdict::merge([verdict, seeded.results.verdict]))
-            }));
+            if is_statistical {
+                return Err(Error::TooFewSuccesses);
+            }
+            let verdict = Verdict::merge([verdict, seeded.results.verdict]);
+            return Err(Error::Asked(not_failing(verdict)));
         }
         Attempt::NoVerdict(error) => return Err(error),
     };

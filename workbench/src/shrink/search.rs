@@ -148,7 +148,7 @@ impl<J: Judge> Search<J> {
             }
             Attempt::Failed(other, ..) => Some(other),
             // A stalled attempt takes seconds and leaks a thread, so stop searching.
-            Attempt::NoVerdict(Error::Stalled { .. }) => return Err(Over),
+            Attempt::NoVerdict(Error::Runaway(_)) => return Err(Over),
             _ => None,
         };
         self.rejected.insert(fingerprint, other);

@@ -6,7 +6,6 @@
 use std::collections::BTreeSet;
 
 use common::ErrorCode::{self, Abort, TemporarilyUnavailable, Timeout, TxnConflict};
-use runner::cluster::failure::has_ended;
 use runner::system::LoggedProblem;
 use world::checker::Finding;
 use world::error::Error;
@@ -56,10 +55,10 @@ impl Symptoms {
             unexpected_replies.iter().flat_map(|of| &of.first).map(|line| words(&line.reason)),
         );
         let mut is_unclear = invalid_output.iter().any(|of| of.count > of.first.len() as u64);
-        if let Some(error @ Error::Node { what, .. }) = error
-            && has_ended(what)
+        if let Some(Error::Node(failed)) = error
+            && failed.exit().is_some()
         {
-            let exception = FatalException::in_error(&error.to_string());
+            let exception = FatalException::in_error(&failed.to_string());
             // Without an exception, nothing says where a node exited. Its last line may be the same for every reason.
             is_unclear |= exception.is_none();
             // A program may raise all its fatal errors in one place, so their messages matter too.

@@ -100,7 +100,7 @@ impl fmt::Display for Caveat {
 pub fn caveats(program: &Program, options: &Options, seed: u64) -> Result<Vec<Caveat>, Error> {
     let written = InMemory::default();
     let journal = Journal::new(written.clone(), &options.for_seed(seed).nodes);
-    if let (_, Err(Error::Storm { .. } | Error::Stalled { .. })) =
+    if let (_, Err(Error::Storm(_) | Error::Runaway(_))) =
         simulate_run(program.clone(), options, seed, journal)?
     {
         // Skip the second run, because reaching a limit takes seconds to simulate.

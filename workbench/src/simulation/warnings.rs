@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use runner::cluster::failure;
+use runner::cluster::log_line;
 use runner::cluster::tasks::Program;
 use runner::system::{Use, is_intercepted};
 use workbench_make::latest_failure::{debugging_advice, debugging_advice_at};
+use world::error::{Incident, IncidentKind};
 use world::record::invalid_output::{InvalidLine, InvalidOutputOf};
 
 use super::caveat::Caveat;
@@ -99,26 +100,24 @@ pub(crate) fn unnoticed_mistakes(
     let mut locations = BTreeSet::new();
     let mut panics = panics.to_vec();
     panics.retain(|panic| {
-        locations.insert(failure::panicked(panic).map(|(_, location)| location.to_owned()))
+        locations.insert(log_line::panicked(panic).map(|(_, location)| location.to_owned()))
     });
     [invalid.to_string(), panic_entry(&panics), rejections.rows()]
 }
 
 /// If the run has stalled or run away, a line with the `make debug` that stops there. `command` reproduces the run.
 pub(crate) fn runaway_advice(outcome: &SeedOutcome, command: &str) -> String {
-    match &outcome.error {
-        Some(error) if outcome.is_runaway() => advice_for_stall(error, command),
-        _ => String::new(),
-    }
+    advice_for_incident(outcome.incident.as_ref(), command)
 }
 
-/// Like [`runaway_advice`], for the text of an `Error::Stalled`.
-pub(crate) fn advice_for_stall(error: &str, command: &str) -> String {
-    match failure::moment_of(error) {
-        Some((node, time)) => {
-            debugging_advice_at(command, &format!("{node}@{:.3}", time.seconds()))
+/// Like [`runaway_advice`], for the incident that has ended a single run.
+pub(crate) fn advice_for_incident(incident: Option<&Incident>, command: &str) -> String {
+    match incident {
+        Some(Incident { kind: IncidentKind::Runaway, node: Some(node), at: Some(at) }) => {
+            debugging_advice_at(command, &format!("{node}@{:.3}", at.seconds()))
         }
-        None => debugging_advice(command),
+        Some(Incident { kind: IncidentKind::Runaway, .. }) => debugging_advice(command),
+        _ => String::new(),
     }
 }
 

@@ -114,6 +114,7 @@ impl SeedOutcome {
             seed,
             verdict: Some(results.verdict),
             error: None,
+            incident: None,
             is_endless: false,
             failure: FailureKind::of(results).map(|failure| failure.to_string()),
             missed: missed.map(Target::in_words).collect(),
@@ -144,7 +145,8 @@ impl SeedOutcome {
         SeedOutcome {
             seed,
             error: Some(error.to_string()),
-            is_endless: matches!(error, Error::Storm { .. } | Error::Stalled { .. }),
+            incident: error.incident(),
+            is_endless: error.is_endless(),
             failure: FailureKind::of_error(error).map(|failure| failure.to_string()),
             ..SeedOutcome::default()
         }
@@ -194,7 +196,7 @@ fn has_untried_restarts(
         return false;
     }
     let run = FinishedRun {
-        info: RunInfo::new(options, seed, recording, results.verdict.into()),
+        info: RunInfo::new(options, seed, recording, Ok(results.verdict)),
         history: Cow::Borrowed(&recording.history),
         results: Some(results.clone()),
         journal: KeptJournal::InMemory("".into()),

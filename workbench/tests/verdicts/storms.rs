@@ -44,8 +44,9 @@ fn error<H: Handler>(flags: &str) -> Error {
 
 /// `bound` is the part of the error that names the exceeded limit.
 fn assert_is_storm(error: &Error, bound: &str) {
-    let Error::Storm { what, messages } = error else { panic!("another error: {error}") };
-    assert!(what.contains(bound), "{what}");
+    let Error::Storm(storm) = error else { panic!("another error: {error}") };
+    assert!(storm.count.to_string().contains(bound), "{error}");
+    let messages = &storm.sample;
     let is_shown = |message: &String| {
         message.starts_with('#') && message.contains(" -> n") && message.contains("\"broadcast\"")
     };
@@ -110,10 +111,9 @@ fn a_node_that_does_not_read_its_messages_ends_the_run() {
 #[test]
 fn a_handler_that_blocks_the_thread_is_detected() {
     let error = error::<Stuck>("-w broadcast --node-count 5 --time-limit 20 --rate 10");
-    let Error::Stalled { node: Some(node), seconds: 5, messages } = &error else {
-        panic!("another error: {error}")
-    };
-    let last = messages.last().expect("the last message delivered");
+    let Error::Runaway(runaway) = &error else { panic!("another error: {error}") };
+    let node = runaway.node.as_ref().expect("the blocking node");
+    let last = runaway.last_messages.last().expect("the last message delivered");
     let is_recipient = last.contains(&format!(" -> {node} "));
     assert!(is_recipient && last.contains("\"type\":\"broadcast\""), "{last}");
     let text = error.to_string();

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use common::Mutex;
 use runner::cluster::tasks::Program;
 use workbench::options::Options;
-use workbench::output::run_info::{RunInfo, RunOutcome};
+use workbench::output::run_info::RunInfo;
 use workbench::output::tally::Tally;
 use workbench::report::message_window::{Message, MessageWindow, Window};
 use workbench::run::check;
@@ -150,11 +150,8 @@ impl Make {
         let journal = Journal::new(written.clone(), &options.nodes);
         let (recording, outcome) = simulate_run(program.clone(), &options, seed, journal)
             .unwrap_or_else(|error| panic!("{}: {error}", self.command));
-        let outcome = match outcome {
-            Ok(()) => check(&recording, &options).verdict.into(),
-            Err(error) => RunOutcome::NoVerdict(error.to_string()),
-        };
-        let info = RunInfo::new(&options, seed, &recording, outcome);
+        let ending = outcome.as_ref().map(|()| check(&recording, &options).verdict);
+        let info = RunInfo::new(&options, seed, &recording, ending);
         let window = Window { from: Time::from_millis(from), to: Time::from_millis(to) };
         let journal = written.0.lock();
         let mut message_window = MessageWindow::read(info, window, usize::MAX, journal.as_slice())

@@ -17,7 +17,7 @@ use runner::system::PanicTrace;
 use tokio::task::spawn_blocking;
 use workbench_make::latest_failure;
 use world::checker::{Finding, Verdict};
-use world::error::{Error, NO_VERDICT};
+use world::error::{Error, Incident, NO_VERDICT};
 use world::names::NodeNames;
 use world::plan::Plan;
 use world::record::journal::Journal;
@@ -41,7 +41,7 @@ use crate::report::story::store_story;
 use crate::run::rejections::Rejections;
 use crate::run::{FinishedRun, KeptJournal, untried_restarts};
 use crate::shrink::FailureKind;
-use crate::simulation::warnings::{advice_for_stall, remark_on_service_call};
+use crate::simulation::warnings::{advice_for_incident, remark_on_service_call};
 use crate::store::Store;
 
 /// A function that takes a run's store, seed and verdict, and returns warnings that the verdict may be misleading. It
@@ -52,8 +52,7 @@ pub(crate) struct RunExit {
     pub status: u8,
     /// Whether the run got past its set-up and then failed in a way that a smaller run could reproduce.
     is_shrinkable: bool,
-    /// The error, if the run has stalled or run away.
-    stall: Option<String>,
+    incident: Option<Incident>,
     /// Why the run has no verdict.
     pub error: Option<String>,
 }
@@ -64,7 +63,7 @@ impl RunExit {
         RunExit {
             status: no_verdict(error, seed),
             is_shrinkable: false,
-            stall: matches!(error, Error::Stalled { .. }).then(|| error.to_string()),
+            incident: error.incident(),
             error: Some(error.to_string()),
         }
     }
@@ -91,9 +90,9 @@ impl RunExit {
             return;
         }
         latest_failure::remember(command);
-        if let Some(error) = &self.stall {
-            advice_for_stall(error, command).lines().for_each(console::print_stderr);
-        }
+        advice_for_incident(self.incident.as_ref(), command)
+            .lines()
+            .for_each(console::print_stderr);
     }
 
     fn of(run: &FinishedRun) -> RunExit {
@@ -105,7 +104,7 @@ impl RunExit {
         RunExit {
             status: verdict.exit_status(),
             is_shrinkable: verdict == Verdict::Invalid && !misses_targets && !is_excused,
-            stall: None,
+            incident: None,
             error: None,
         }
     }
@@ -337,7 +336,7 @@ impl EndedRun {
         }
 
         // The error of a failed node already quotes its log.
-        if matches!(error, Error::Storm { .. } | Error::Stalled { .. }) {
+        if error.is_endless() {
             self.print_logs(run);
         }
 

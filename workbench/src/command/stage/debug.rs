@@ -174,7 +174,7 @@ impl DebugArguments {
         }
         let millis =
             moment.map(|(node, time)| steps.earliest_stop(&nodes[node], time)).transpose()?;
-        let stalls = matches!(run, Err(Error::Stalled { .. }));
+        let stalls = matches!(run, Err(Error::Runaway(_)));
         if stalls {
             print_stderr("Type `continue`, and the debugger stops again while the node is stuck.");
         }

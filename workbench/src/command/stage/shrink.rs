@@ -79,7 +79,7 @@ impl ShrinkArguments {
         let start = Instant::now();
         let shrinking = Shrinking::of_simulation(program, options, seed, Effort::Full)?;
         let SmallestSimulation { shrunk, is_quick } = match shrinking.finish(&mut interrupt) {
-            Err(error @ Error::Stalled { .. }) => {
+            Err(error @ Error::Runaway(_)) => {
                 let ended = RunExit::without_verdict(&error, seed);
                 ended.offer_debugging(&options.reproduce(seed));
                 return Ok(ShrinkEnd::Stalled(ended));

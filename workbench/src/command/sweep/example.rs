@@ -31,7 +31,7 @@ use crate::process_pool::ProcessRun;
 use crate::report::sweep::EXAMPLE;
 use crate::run::{FinishedRun, KeptJournal};
 use crate::shrink::parallel::{Confirmed, has_only_too_few_successes};
-use crate::shrink::{Effort, FailureKind, Shrunk, TOO_FEW_SUCCESSES};
+use crate::shrink::{Effort, FailureKind, Shrunk};
 use crate::simulation::simulate;
 use crate::store::Store;
 use crate::sweep::Nodes;
@@ -172,8 +172,8 @@ impl<'a> SweepExample<'a> {
         // Ignore the error, because the file exists only if the previous example was shrunk.
         let _ = fs::remove_file(self.sweep.path().join("scenario.toml"));
         let is_excused = run.as_ref().is_some_and(has_only_too_few_successes);
-        if let Some(why) = outcome.why_not_shrinkable().or(is_excused.then_some(TOO_FEW_SUCCESSES))
-        {
+        let excuse = is_excused.then(|| Error::TooFewSuccesses.to_string());
+        if let Some(why) = outcome.why_not_shrinkable().or(excuse.as_deref()) {
             (self.whole_run, self.rows) = (run, Some(no_smallest(why)));
             return Ok(());
         }
@@ -276,7 +276,7 @@ impl<'a> SweepExample<'a> {
                 (shrunk, described, Some(repeats))
             }
             Err(Error::Interrupted) => return no_smallest("the search was interrupted at once"),
-            Err(Error::Asked(why)) if why != TOO_FEW_SUCCESSES => {
+            Err(Error::Asked(_)) => {
                 return no_smallest("the seed did not fail when it ran again");
             }
             Err(error) => return no_smallest(&error.to_string()),

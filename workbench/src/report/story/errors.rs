@@ -1,7 +1,7 @@
 //! The lines of a story about panics and rejected messages, which nodes report in their logs.
 
 use common::excerpt;
-use runner::cluster::failure::panicked;
+use runner::cluster::log_line::panicked;
 use world::record::activity::{Activity, ActivityKind};
 use world::text::cut;
 use world::time::Time;

@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 use common::excerpt;
-use runner::cluster::failure::panicked;
+use runner::cluster::log_line::panicked;
 use world::compact::IndexMap;
 use world::names::NodeNames;
 use world::record::activity::{Activity, ActivityKind, append_continuation, is_continuation};

@@ -103,7 +103,7 @@ pub(crate) fn shrink_processes(
 }
 
 /// Whether a run's only problem is that too few operations succeeded.
-/// [`TOO_FEW_SUCCESSES`](super::TOO_FEW_SUCCESSES) explains why such a run can't be shrunk.
+/// [`Error::TooFewSuccesses`] explains why such a run can't be shrunk.
 pub(crate) fn has_only_too_few_successes(run: &ProcessRun) -> bool {
     let as_scenario = || check_scenario(&run.recording, &run.options);
     run.failure().is_some_and(|failure| failure.is_excused_in_scenario(as_scenario))

@@ -8,14 +8,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use common::Mutex;
-use world::error::Error;
+use world::error::{Error, Runaway};
 use world::network::Envelope;
 use world::record::activity::ActivityLog;
 use world::record::claims::ClaimLog;
 
 use self::usage::Usage;
 use super::recent_lines::Pending;
-use super::runaway::Runaway;
 use super::{Backlogged, NodeEvent};
 
 pub mod usage {
@@ -49,6 +48,7 @@ impl Processes {
     pub fn deliver(&mut self, _: usize, _: Envelope) -> Result<(), Backlogged> { match self.never {} }
     pub fn recent_output(&self, _: usize) -> Vec<(&'static str, Vec<String>)> { match self.never {} }
     pub fn has_written(&self, _: usize) -> bool { match self.never {} }
+    pub fn program_note(&self) -> String { match self.never {} }
     pub fn describe_exit(&self, _: usize) -> String { match self.never {} }
     pub fn pending(&self, _: usize) -> Option<Pending> { match self.never {} }
     pub async fn close_stdin(&mut self, _: impl Fn(usize) -> bool) {}

@@ -24,9 +24,9 @@ use std::time::Duration;
 use common::{MonitorEvent, Mutex, set_monitor};
 use intercept::memory;
 use tokio::runtime::Handle;
+use world::error::Moment;
 use world::time::Time;
 
-use super::failure;
 use super::processes::usage::resident_memory;
 use crate::debugger::{self, NodeStep};
 
@@ -271,14 +271,13 @@ impl Vitals {
         Some(Time::ZERO + Duration::from_millis(self.clock.get() - origin))
     }
 
-    /// The virtual time, as in `3.200 s into the run`.
-    pub fn when(&self) -> Option<String> {
+    /// The moment that the run has reached. `None` before its set-up.
+    pub fn when(&self) -> Option<Moment> {
         match *self.phase.lock() {
             Timing::Untimed => None,
-            Timing::SetUp => Some(failure::DURING_SET_UP.to_owned()),
+            Timing::SetUp => Some(Moment::SetUp),
             Timing::Started(origin) => {
-                let elapsed = Duration::from_millis(self.clock.get() - origin);
-                Some(failure::into_the_run(Time::ZERO + elapsed))
+                Some(Moment::At(Time::ZERO + Duration::from_millis(self.clock.get() - origin)))
             }
         }
     }

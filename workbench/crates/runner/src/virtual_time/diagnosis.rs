@@ -2,8 +2,10 @@
 
 use std::sync::atomic::Ordering;
 
+use world::error::Runaway;
+use world::text::size;
+
 use super::stall::PATIENCE;
-use crate::cluster::runaway::{Runaway, size};
 use crate::cluster::vitals::{Halt, MemoryUse, Vitals};
 
 /// What a stalled simulation is doing.
@@ -60,7 +62,7 @@ pub(super) fn of_stall(stall: Stall, node: Option<&str>) -> Runaway {
             "Look for an infinite loop, or a blocking call such as std::thread::sleep (use tokio::time::sleep)."
         }
     };
-    Runaway { stalled_for: PATIENCE, ..Runaway::new(node, what, details.to_owned()) }
+    Runaway::new(node, what, details.to_owned())
 }
 
 pub(super) fn of_halt(halt: Halt, node: Option<&str>, vitals: &Vitals) -> Runaway {

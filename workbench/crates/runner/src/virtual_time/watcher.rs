@@ -6,13 +6,12 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process_group};
 use rustix::stdio::stderr;
-use world::error::Error;
+use world::error::{Error, Runaway};
 use world::names::NodeNames;
 
 use super::diagnosis::{self, Stall};
 use super::stall::{Look, StallDetector};
 use super::thread_time::{HEARTBEAT, ThreadFiles};
-use crate::cluster::runaway::Runaway;
 use crate::cluster::usage::resident_memory;
 use crate::cluster::watchdog::Watchdog;
 use crate::console::is_printing;
@@ -72,8 +71,12 @@ impl<'a> Watcher<'a> {
             Some(&halt) => diagnosis::of_halt(halt, self.current_node(), vitals),
             None => self.check_processes().or_else(|| self.check_progress(thread))?,
         };
-        let runaway = Runaway { logs: self.prints.take_lines(), ..runaway };
-        Some(runaway.into_error(vitals.when(), &self.watchdog.last_delivered(self.nodes)))
+        Some(Error::Runaway(Box::new(Runaway {
+            when: vitals.when(),
+            logs: self.prints.take_lines(),
+            last_messages: self.watchdog.last_delivered(self.nodes),
+            ..runaway
+        })))
     }
 
     pub fn forget_stall(&mut self) {

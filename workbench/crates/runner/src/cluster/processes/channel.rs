@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     fn event() -> NodeEvent {
-        NodeEvent::Ended { node: 0, how: String::new() }
+        NodeEvent::Ended { node: 0, exit: world::error::Exit::Status(0) }
     }
 
     #[tokio::test(start_paused = true)]

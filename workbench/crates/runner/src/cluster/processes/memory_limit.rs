@@ -11,9 +11,9 @@
 use std::time::Duration;
 
 use tokio::time::Instant;
+use world::error::Runaway;
 use world::names::NodeNames;
-
-use crate::cluster::runaway::{Runaway, size};
+use world::text::size;
 
 /// How many bytes are left for the rest of the machine.
 pub const RESERVE: u64 = 250_000_000;

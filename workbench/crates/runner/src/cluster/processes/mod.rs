@@ -30,7 +30,7 @@ use std::{env, fs};
 use common::{Host, Mutex};
 use rustix::process::{Signal, WaitId, WaitIdOptions, waitid};
 use tokio::process::Command;
-use world::error::Error;
+use world::error::{Error, Runaway};
 use world::names::NodeNames;
 use world::network::Envelope;
 use world::record::activity::{ActivityKind, ActivityLog};
@@ -47,7 +47,6 @@ use self::starvation::StarvationMeter;
 use self::stderr::StderrLog;
 use self::usage::{Usage, available_memory};
 use super::recent_lines::Pending;
-use super::runaway::Runaway;
 use super::{Backlogged, NodeEvent, RESTARTED};
 use crate::console::Console;
 
@@ -212,7 +211,7 @@ impl Processes {
                 .spawn()
         };
         let child = with_limit(self.limit(node), || program.start(start)).map_err(failed)?;
-        let process = NodeProcess::watch(node, child, program.note(), log, self.sender.clone());
+        let process = NodeProcess::watch(node, child, log, self.sender.clone());
         let process = process.map_err(failed)?;
         if let Some(reaper) = &mut self.reaper {
             reaper.watch(process.group.as_raw_pid()).map_err(failed)?;
@@ -393,6 +392,11 @@ impl Processes {
     /// Whether a node has written a whole line to stdout since its last start.
     pub(crate) fn has_written(&self, node: usize) -> bool {
         !self.nodes[node].stdout.lines().is_empty()
+    }
+
+    /// Says where the program was found, if that was on the PATH. Otherwise the text is empty.
+    pub(crate) fn program_note(&self) -> String {
+        self.program.find().map(|found| found.note()).unwrap_or_default()
     }
 
     /// Extra text for the report of a node's exit: the node's last input, or a hint if it failed to start.

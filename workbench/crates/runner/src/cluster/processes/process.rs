@@ -14,14 +14,15 @@ use tokio::process::{Child, ChildStdin};
 use tokio::sync::mpsc;
 use tokio::task::{AbortHandle, JoinHandle};
 use tokio::time::timeout;
+use world::error::Exit;
 
 use super::channel::Sender;
 use super::recent_input::RecentInput;
 use super::starvation::StarvationMeter;
 use super::stderr::StderrLog;
 use super::stdout::read_stdout;
+use crate::cluster::NodeEvent;
 use crate::cluster::recent_lines::RecentLines;
-use crate::cluster::{NodeEvent, failure};
 
 /// How long to wait for the last output of a node that has ended or been killed.
 pub const LAST_OUTPUT_LIMIT: Duration = Duration::from_millis(500);
@@ -43,12 +44,10 @@ pub struct NodeProcess {
 }
 
 impl NodeProcess {
-    /// Spawns the tasks that handle a child's streams and wait for it to exit. When the child exits, `note` is appended
-    /// to the description of the exit.
+    /// Spawns the tasks that handle a child's streams and wait for it to exit.
     pub fn watch(
         index: usize,
         mut child: Child,
-        note: String,
         log: StderrLog,
         events: Sender,
     ) -> io::Result<NodeProcess> {
@@ -81,7 +80,7 @@ impl NodeProcess {
             is_killed: is_killed.clone(),
             events,
         };
-        let supervisor = tokio::spawn(supervisor.report_exit(note));
+        let supervisor = tokio::spawn(supervisor.report_exit());
 
         Ok(NodeProcess {
             group,
@@ -128,8 +127,8 @@ struct Supervisor {
 }
 
 impl Supervisor {
-    /// Reports the exit after the node's last output, with `note` appended to its description.
-    async fn report_exit(mut self, note: String) {
+    /// Reports the exit after the node's last output.
+    async fn report_exit(mut self) {
         let status = self.wait_for_exit().await;
         self.finish_reading().await;
 
@@ -139,7 +138,7 @@ impl Supervisor {
         if self.is_killed.load(Ordering::Relaxed) && signal == Some(Signal::KILL.as_raw()) {
             return;
         }
-        self.events.send_now(NodeEvent::Ended { node: self.node, how: describe(status) + &note });
+        self.events.send_now(NodeEvent::Ended { node: self.node, exit: exit_of(status) });
     }
 
     /// Waits until the process exits. Reports it in the meantime if it closes its stdout but keeps running.
@@ -186,16 +185,16 @@ pub async fn within<T>(limit: Duration, future: impl Future<Output = T>) -> Opti
     None
 }
 
-/// Describes an exit, as in `exited with status 1` or `was killed by signal 9`.
-pub fn describe(status: io::Result<ExitStatus>) -> String {
+/// How a process ended, given the result of waiting for it.
+pub fn exit_of(status: io::Result<ExitStatus>) -> Exit {
     let status = match status {
         Ok(status) => status,
-        Err(error) => return format!("was lost: {error}"),
+        Err(error) => return Exit::Other(format!("was lost: {error}")),
     };
     match (status.code(), status.signal()) {
-        (Some(code), _) => failure::exited_with(code),
-        (None, Some(signal)) => failure::killed_by(signal),
-        (None, None) => format!("ended: {status}"),
+        (Some(code), _) => Exit::Status(code),
+        (None, Some(signal)) => Exit::Signal(signal),
+        (None, None) => Exit::Other(format!("ended: {status}")),
     }
 }
 

@@ -7,11 +7,12 @@ use std::sync::Arc;
 
 use common::{Host, Message, Output};
 use tokio::task::JoinHandle;
+use world::error::Exit;
 
 use super::inbox::Deliver;
 use super::inspector::Subject;
 use super::ports::{Ports, Wiring};
-use crate::cluster::{Backlogged, NodeEvent, failure};
+use crate::cluster::{Backlogged, NodeEvent};
 
 /// Where a node sends its output.
 pub type Outbox = Box<dyn Fn(Output) + Send + Sync>;
@@ -82,7 +83,7 @@ impl Drop for ExitGuard {
         let Wiring { node, unread, .. } = &self.0.wiring;
         if !self.0.is_killed() {
             self.0.log_streams();
-            unread.lock().push(NodeEvent::Ended { node: *node, how: failure::ENDED.into() });
+            unread.lock().push(NodeEvent::Ended { node: *node, exit: Exit::Simulated });
         }
     }
 }

@@ -11,7 +11,7 @@ use common::{Host, Message, Mutex, Output, Storage, excerpt};
 use tokio::runtime::{EnterGuard, Handle};
 use tokio::time::{Instant, sleep_until};
 use world::endpoint::Endpoint;
-use world::error::Error;
+use world::error::{Error, Exit};
 use world::record::activity::{ActivityKind, ActivityLog, Detail, TORN_LOAD, without_colours};
 use world::record::claims::{Claim, ClaimLog};
 use world::record::invalid_output::InvalidOutputLog;
@@ -23,7 +23,7 @@ use super::event_queue::NodeEventQueue;
 use super::node_log::NodeLog;
 use super::recorder::Recorder;
 use crate::cluster::watchdog::Watchdog;
-use crate::cluster::{NodeEvent, failure};
+use crate::cluster::{NodeEvent, log_line};
 use crate::system::{self, Stream, Use, Uses};
 
 /// The advice to show when a paused node sends a message or writes to its disk.
@@ -211,7 +211,8 @@ impl Ports {
             let (name, advice) = (log.node(), wrap("", "", CANNOT_PAUSE));
             let what = format!("{name} {action} while it was paused\n\n{}", advice.trim_end());
             watchdog.set_cannot_simulate(Error::Asked(what));
-            unread.lock().push(NodeEvent::Ended { node: *node, how: "ignored a pause".into() });
+            let exit = Exit::Other("ignored a pause".into());
+            unread.lock().push(NodeEvent::Ended { node: *node, exit });
         }
     }
 
@@ -239,7 +240,7 @@ impl Ports {
         match output {
             _ if self.is_killed() => {}
             Output::Log(line) => {
-                if failure::claim(&line).is_none() {
+                if log_line::claim(&line).is_none() {
                     system::note_print(self.wiring.node, line.as_bytes());
                     system::note_print(self.wiring.node, b"\n");
                 }
@@ -260,7 +261,7 @@ impl Ports {
 
     fn log(&self, line: &str) {
         self.keep(line);
-        if let Some(problem) = failure::logged_problem(line) {
+        if let Some(problem) = log_line::logged_problem(line) {
             system::note_problem(problem);
         }
         match Claim::parse(&without_colours(line.as_bytes())) {

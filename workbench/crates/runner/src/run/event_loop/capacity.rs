@@ -66,8 +66,8 @@ impl EventLoop<'_> {
             self.keep_busy(node, self.moment);
             return self.receive(envelope, None);
         }
-        if let Some(error) = self.message_limits.under_way(&envelope) {
-            self.failure.get_or_insert(error);
+        if let Some(storm) = self.message_limits.under_way(&envelope) {
+            self.fail_for_storm(storm);
         }
         let NodeQueue { waiting, state, .. } = &mut self.queues[node];
         if waiting.is_empty() {

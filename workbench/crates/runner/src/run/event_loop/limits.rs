@@ -1,13 +1,12 @@
 //! Ends a run whose nodes exceed a limit on messages, bytes, processor time or real memory.
 
-use world::error::Error;
+use world::error::{Error, Runaway, Storm};
 use world::network::Envelope;
-use world::text::wrap;
 
 use super::EventLoop;
 use crate::cluster::Cluster;
-use crate::cluster::runaway::Runaway;
 use crate::debugger;
+use crate::run::limits::message_limits::Excess;
 use crate::run::limits::pace::PaceCheck;
 use crate::system::cpu_time;
 
@@ -71,8 +70,7 @@ impl EventLoop<'_> {
             sentences.extend(second.cause());
         }
         let node = busiest.unwrap_or(&nodes[self.watchdog.vitals.last_node()]);
-        let runaway = Runaway::new(Some(node), what, sentences.join(" "));
-        Runaway { stalled_for: self.pace.limit, ..runaway }
+        Runaway::new(Some(node), what, sentences.join(" "))
     }
 
     /// Ends a run whose processes were too large in their latest sample.
@@ -84,28 +82,21 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Ends the run, and adds the figures to the `storm`.
     #[cold]
-    pub(super) fn fail_for_storm(&mut self, mut storm: Error) {
-        if let Error::Storm { what, .. } = &mut storm {
-            self.traffic.late_replies = self.watchdog.vitals.late_replies.get();
-            // The storm has its own count. That includes queued messages, which `traffic` hasn't seen yet.
-            let sizes = self.traffic.describe_sizes(&self.settings.nodes);
-            let figures = format!(
-                "This happened {}. The messages had {sizes}. Maelstrom has no such limit. {}",
-                self.when(),
-                self.traffic.cause().unwrap_or_default()
-            );
-            *what += &format!("\n\n{}", wrap("", "", &figures).trim_end());
-        }
-        self.failure.get_or_insert(storm);
+    pub(super) fn fail_for_storm(&mut self, Excess { count, sample }: Excess) {
+        self.traffic.late_replies = self.watchdog.vitals.late_replies.get();
+        // The storm has its own count. That includes queued messages, which `traffic` hasn't seen yet.
+        let sizes = self.traffic.describe_sizes(&self.settings.nodes);
+        let storm = Storm { count, when: self.when(), sizes, causes: self.traffic.cause(), sample };
+        self.failure.get_or_insert(Error::Storm(Box::new(storm)));
     }
 
     #[cold]
     fn fail_for_runaway(&mut self, runaway: Runaway) {
         if self.failure.is_none() {
-            let delivered = self.watchdog.last_delivered(&self.settings.nodes);
-            self.failure = Some(runaway.into_error(Some(self.when()), &delivered));
+            let last_messages = self.watchdog.last_delivered(&self.settings.nodes);
+            let runaway = Runaway { when: Some(self.when()), last_messages, ..runaway };
+            self.failure = Some(Error::Runaway(Box::new(runaway)));
         }
     }
 }

@@ -2,12 +2,12 @@
 
 use common::excerpt;
 use world::endpoint::Endpoint;
-use world::error::Error;
+use world::error::{Error, Exit, FailureCause, Moment, NodeFailure};
 use world::text::wrap;
 
 use super::EventLoop;
 use crate::cluster::recent_lines::Pending;
-use crate::cluster::{Cluster, NodeEvent, failure};
+use crate::cluster::{Cluster, NodeEvent, log_line};
 use crate::console::Phase;
 
 const ONE_LOGGER: &str = "Simulated nodes share one process, which can have only one logger. Call try_init() instead \
@@ -17,7 +17,7 @@ const ONE_LOGGER: &str = "Simulated nodes share one process, which can have only
 fn is_second_logger(line: &str) -> bool {
     let names =
         ["SetLoggerError", "SetGlobalDefaultError", "logger initialized", "global subscriber"];
-    failure::panicked(line).is_some() && names.iter().any(|name| line.contains(name))
+    log_line::panicked(line).is_some() && names.iter().any(|name| line.contains(name))
 }
 
 impl EventLoop<'_> {
@@ -45,25 +45,26 @@ impl EventLoop<'_> {
             NodeEvent::InvalidLine { node, reason, line } => {
                 self.record_invalid_line(node, reason, line)
             }
-            NodeEvent::Ended { node, how } => self.exited(node, format!("{how}, {}", self.when())),
+            NodeEvent::Ended { node, exit } => self.exited(node, exit, false),
         }
     }
 
     /// Ends the run because a node has exited, and adds the node's last input to the error.
-    pub(super) fn exited(&mut self, node: usize, what: String) {
-        let input = match &self.cluster {
-            Cluster::Processes(processes) => processes.describe_exit(node),
-            Cluster::Tasks(_) => {
-                self.watchdog.last_delivered_to(node).map_or_else(String::new, |(src, body)| {
-                    let (src, bytes) = (self.settings.nodes.of_endpoint(src), body.len());
-                    format!(
-                        "\n\nThe last message to it, from {src}:\n  {bytes} bytes: {}",
-                        excerpt(body)
-                    )
-                })
+    pub(super) fn exited(&mut self, node: usize, exit: Exit, is_after_last_operation: bool) {
+        let (program_note, input) = match &self.cluster {
+            Cluster::Processes(processes) => {
+                (processes.program_note(), processes.describe_exit(node))
             }
+            Cluster::Tasks(_) => (String::new(), self.describe_last_message(node)),
         };
-        self.fail(node, what + &input);
+        let cause = FailureCause::Ended { exit, program_note, is_after_last_operation };
+        self.fail(node, cause, self.when(), input);
+    }
+
+    fn describe_last_message(&self, node: usize) -> String {
+        let Some((src, body)) = self.watchdog.last_delivered_to(node) else { return String::new() };
+        let (src, bytes) = (self.settings.nodes.of_endpoint(src), body.len());
+        format!("\n\nThe last message to it, from {src}:\n  {bytes} bytes: {}", excerpt(body))
     }
 
     /// Explains why a reply may be missing: the node sent an unexpected reply, omitted a newline, printed an invalid
@@ -101,11 +102,10 @@ impl EventLoop<'_> {
         }
     }
 
-    /// The current time, as in `3.200 s into the run`.
-    pub(super) fn when(&self) -> String {
+    pub(super) fn when(&self) -> Moment {
         match self.status.phase {
-            Phase::SetUp => failure::DURING_SET_UP.to_owned(),
-            _ => failure::into_the_run(self.now()),
+            Phase::SetUp => Moment::SetUp,
+            _ => Moment::At(self.now()),
         }
     }
 
@@ -138,24 +138,33 @@ impl EventLoop<'_> {
         }
     }
 
-    pub(super) fn fail(&mut self, node: usize, mut what: String) {
+    /// Ends the run because of a node. Each paragraph of the `details` starts with a blank line.
+    pub(super) fn fail(
+        &mut self,
+        node: usize,
+        cause: FailureCause,
+        when: Moment,
+        mut details: String,
+    ) {
         self.failure = self.failure.take().or_else(|| self.watchdog.take_cannot_simulate());
         if self.failure.is_some() {
             return;
         }
-        if self.cluster.has_loaded_torn_write(node) {
-            // Mention the torn write on the error's first line, because a sweep over many seeds shows only that line.
-            what = format!("loaded a write that a kill tore before it was synced, and then {what}");
-        }
         if let Some(note) = self.note_on_failure(node) {
-            what += &format!("\n\n{}", note.trim_end());
+            details += &format!("\n\n{}", note.trim_end());
         }
         let recent_output = self.cluster.recent_output(node);
         let mut logged = recent_output.iter().flat_map(|(_, lines)| lines);
         if self.cluster.shares_a_process() && logged.any(|line| is_second_logger(line)) {
-            what += &format!("\n\n{}", wrap("", "", ONE_LOGGER).trim_end());
+            details += &format!("\n\n{}", wrap("", "", ONE_LOGGER).trim_end());
         }
-        let node = self.settings.nodes[node].to_owned();
-        self.failure = Some(Error::Node { node, what, recent_output });
+        self.failure = Some(Error::Node(Box::new(NodeFailure {
+            node: self.settings.nodes[node].to_owned(),
+            cause,
+            when,
+            has_loaded_torn_write: self.cluster.has_loaded_torn_write(node),
+            details,
+            recent_output,
+        })));
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use serde_json::Value as Json;
 use tokio::time::Instant;
+use world::error::FailureCause;
 use world::network::Envelope;
 use world::plan::node_faults::NodeFault;
 use world::record::journal::Fate;
@@ -204,14 +205,14 @@ impl EventLoop<'_> {
     /// Delivers a message to a node, or buffers it until the node has resumed and caught up.
     pub(super) fn deliver(&mut self, node: usize, envelope: Envelope) {
         self.note_arrival(node);
-        let NodeState { outage, waiting, .. } = &mut self.nodes[node];
+        let NodeState { outage, waiting, .. } = &self.nodes[node];
         if outage.is_none() && waiting.is_empty() {
             return self.hand_over(node, envelope);
         }
-        if let Some(error) = self.message_limits.under_way(&envelope) {
-            self.failure.get_or_insert(error);
+        if let Some(storm) = self.message_limits.under_way(&envelope) {
+            self.fail_for_storm(storm);
         }
-        waiting.push_back(envelope);
+        self.nodes[node].waiting.push_back(envelope);
     }
 
     /// Delivers the next batch of buffered messages to a resumed node.
@@ -230,8 +231,8 @@ impl EventLoop<'_> {
     }
 
     fn hand_over(&mut self, node: usize, envelope: Envelope) {
-        if let Err(Backlogged(what)) = self.cluster.deliver(node, envelope) {
-            self.fail(node, format!("is not reading its input: {what}, {}", self.when()));
+        if let Err(Backlogged(backlog)) = self.cluster.deliver(node, envelope) {
+            self.fail(node, FailureCause::NotReading(backlog), self.when(), String::new());
         }
     }
 }

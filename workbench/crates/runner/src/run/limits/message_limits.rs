@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use tokio::time::Instant;
-use world::error::Error;
+use world::error::StormCount;
 use world::names::NodeNames;
 use world::network::Envelope;
 use world::record::description::{Describe, described};
@@ -41,6 +41,12 @@ pub struct MessageLimits {
     excess: usize,
     replies: usize,
     describe: Option<Describe>,
+}
+
+/// The limit that a storm has exceeded, and some of its messages.
+pub struct Excess {
+    pub count: StormCount,
+    pub sample: Vec<String>,
 }
 
 impl MessageLimits {
@@ -108,11 +114,11 @@ impl MessageLimits {
         self.max_in_total = self.max_in_total.saturating_add(MessageLimits::FETCH * keys as u64);
     }
 
-    /// Counts a sent message. Once a limit is exceeded, collects a few messages as examples, and then returns an error.
+    /// Counts a sent message. Once a limit is exceeded, collects a few messages as examples, and then returns them.
     ///
     /// `queued` returns the number of sent messages that are still waiting in a queue. They count towards the limit
     /// too. Otherwise, if each message caused a hundred more, the storm would overshoot the limit a hundredfold.
-    pub fn sent(&mut self, envelope: &Envelope, queued: impl FnOnce() -> usize) -> Option<Error> {
+    pub fn sent(&mut self, envelope: &Envelope, queued: impl FnOnce() -> usize) -> Option<Excess> {
         if self.moment != Some(envelope.sent) {
             self.moment = Some(envelope.sent);
             (self.at_once, self.including_queued) = (0, 0);
@@ -123,10 +129,10 @@ impl MessageLimits {
             self.including_queued = self.at_once + queued() as u64;
         }
         let max_at_once = self.max_at_once();
-        let what = if self.at_once.max(self.including_queued) > max_at_once {
-            format!("more than {max_at_once} were sent without virtual time advancing")
+        let count = if self.at_once.max(self.including_queued) > max_at_once {
+            StormCount::AtOnce(max_at_once)
         } else if self.in_total > self.max_in_total {
-            format!("more than {} in all", self.max_in_total)
+            StormCount::InTotal(self.max_in_total)
         } else {
             return None;
         };
@@ -143,16 +149,15 @@ impl MessageLimits {
         }
         let is_done = self.examples.len() > MessageLimits::EXAMPLE_REQUESTS
             || self.excess >= MessageLimits::MAX_EXCESS;
-        is_done.then(|| Error::Storm { what, messages: self.examples.clone() })
+        is_done.then(|| Excess { count, sample: self.examples.clone() })
     }
 
-    /// Counts a delayed message. Returns an error if too many bytes are in flight.
-    pub fn under_way(&mut self, envelope: &Envelope) -> Option<Error> {
+    /// Counts a delayed message. Returns the excess if too many bytes are in flight.
+    pub fn under_way(&mut self, envelope: &Envelope) -> Option<Excess> {
         self.under_way += envelope.body.get().len();
         (self.under_way > MessageLimits::MAX_BYTES_IN_FLIGHT).then(|| {
-            let most = MessageLimits::MAX_BYTES_IN_FLIGHT >> 20;
-            let what = format!("more than {most} MiB in flight");
-            Error::Storm { what, messages: vec![self.example(envelope)] }
+            let count = StormCount::BytesInFlight(MessageLimits::MAX_BYTES_IN_FLIGHT);
+            Excess { count, sample: vec![self.example(envelope)] }
         })
     }
 
@@ -231,8 +236,7 @@ mod tests {
         for (frequent, rare) in [(&reply, &request), (&request, &reply)] {
             let mut limits = limits(2, 2, 300);
             let mut messages = [frequent; 20].into_iter().chain([rare]).cycle();
-            let error = messages.find_map(|message| limits.sent(message, || 0));
-            let Some(Error::Storm { messages, .. }) = error else { panic!("{error:?}") };
+            let messages = messages.find_map(|message| limits.sent(message, || 0)).unwrap().sample;
             let requests = messages.iter().filter(|message| message.contains("broadcast"));
             assert_eq!((requests.count(), messages.len()), (3, 4), "{messages:?}");
         }
@@ -242,8 +246,9 @@ mod tests {
     fn examples_are_shown_as_the_server_describes_them() {
         let mut limits = limits(2, 2, 300).described_by(Some(|_| Some("a heartbeat".into())));
         let message = envelope(r#"{"type":"raft","bytes":"CAgQ"}"#);
-        let error = (0..2000).find_map(|_| limits.sent(&message, || 200_000)).unwrap().to_string();
-        assert!(error.contains("a heartbeat") && !error.contains("CAgQ"), "{error}");
+        let sample =
+            (0..2000).find_map(|_| limits.sent(&message, || 200_000)).unwrap().sample.concat();
+        assert!(sample.contains("a heartbeat") && !sample.contains("CAgQ"), "{sample}");
     }
 
     #[test]

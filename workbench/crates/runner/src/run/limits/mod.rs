@@ -3,7 +3,7 @@
 //! - A *storm* is far more messages than the workload can explain. It is cheap to repeat, so it is shrunk. Its error is
 //!   `Error::Storm`.
 //! - A *runaway* is nodes that hang, or that exceed a limit on traffic, memory or processor time. It is too expensive to
-//!   repeat. Its error is `Error::Stalled`, whose released name is narrower than its meaning.
+//!   repeat. Its error is `Error::Runaway`.
 //! - A *stall* is a runaway that the event loop can't end, because a simulated node keeps the thread. Another thread
 //!   then abandons the simulation, so the run loses its history.
 //!

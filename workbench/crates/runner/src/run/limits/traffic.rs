@@ -2,9 +2,7 @@
 
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
-use world::text::counted;
-
-use crate::cluster::runaway::size;
+use world::text::{counted, size};
 
 /// Messages of at least this average size are suspected of growing.
 const LARGE_BYTES: u64 = 2_000;

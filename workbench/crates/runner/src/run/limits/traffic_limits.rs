@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 use world::endpoint::Endpoint;
+use world::error::Runaway;
 use world::names::NodeNames;
 use world::network::Envelope;
-use world::text::truncate;
+use world::text::{size, truncate};
 
 use super::traffic::{GROWING_MESSAGES, Traffic};
 use crate::cluster::max_messages_at_once;
-use crate::cluster::runaway::{Runaway, size};
 
 #[derive(Debug)]
 pub struct TrafficLimits {

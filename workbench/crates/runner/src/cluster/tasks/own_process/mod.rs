@@ -19,7 +19,7 @@ use common::{Output, Storage};
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::time::{Instant, sleep};
-use world::error::Error;
+use world::error::{Error, Exit};
 use world::record::states::StateKind;
 
 pub(super) use self::inside::live;
@@ -27,9 +27,9 @@ use self::turns::{NodeAction, Startup, SystemEffects, Turn, packed, unpacked};
 use super::inbox::{Inbox, MAX_INBOX_MESSAGES};
 use super::node_runtime::TICK;
 use super::ports::{DiskPort, Ports, Wiring};
-use crate::cluster::failure;
+use crate::cluster::log_line;
 use crate::cluster::processes::open_files;
-use crate::cluster::processes::process::describe;
+use crate::cluster::processes::process::exit_of;
 use crate::cluster::processes::reaper::this_program;
 use crate::cluster::watchdog::Watchdog;
 use crate::system;
@@ -51,7 +51,7 @@ pub(super) async fn stand_in(inbox: Inbox, ports: Arc<Ports>, restarts: u32, see
         Err(source) => return watchdog.set_cannot_simulate(failed_start(source)),
     };
     let _ = process.take_turns(inbox, &ports, restarts, seed).await;
-    ports.keep(&failure::process_note(&process.end()));
+    ports.keep(&log_line::process_note(&process.end()));
 }
 
 fn failed_start(mut source: io::Error) -> Error {
@@ -151,12 +151,12 @@ impl OwnProcess {
     }
 
     /// Kills the process and its children, unless an earlier call has done so. Returns how the process ended.
-    fn end(&mut self) -> String {
+    fn end(&mut self) -> Exit {
         // Kill only once, because the system may reuse the process ID.
         if !std::mem::replace(&mut self.has_ended, true) {
             let _ = kill_process_group(Pid::from_child(&self.child), Signal::KILL);
         }
-        describe(self.watchdog.waiting_for(self.child.id(), || self.child.wait()))
+        exit_of(self.watchdog.waiting_for(self.child.id(), || self.child.wait()))
     }
 }
 
