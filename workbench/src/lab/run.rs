@@ -188,17 +188,15 @@ fn missing_values(run: &FinishedRun) -> Option<String> {
 
 fn why(run: &FinishedRun, explanation: &Explanation) -> Vec<LabReason> {
     let paragraphs = explanation.paragraphs(&run.info.partitions).take(EXPLAINED);
-    let reason = |(reason, paragraph): (&dyn Any, Paragraph)| {
-        let statement = paragraph.statement().map(str::to_owned);
-        let Paragraph { heading, lines, grid, value, .. } = paragraph;
-        let (violation, lines) = match reason.downcast_ref().map(ConflictWords::of) {
+    let reason = |(explained, paragraph): (&Explained, Paragraph)| {
+        let Paragraph { heading, statement, lines, grid, value, .. } = paragraph;
+        let (violation, lines) = match explained.reason_as().map(ConflictWords::of) {
             Some(conflict) => (Some(conflict.headline), conflict.lines),
             None => (statement, lines),
         };
         LabReason { heading, violation, lines, grid: grid.map(|grid| grid.to_string()), value }
     };
-    let reasons = explanation.reasons.iter().map(|reason| &**reason as &dyn Any);
-    reasons.zip(paragraphs).map(reason).collect()
+    explanation.reasons.iter().zip(paragraphs).map(reason).collect()
 }
 
 fn replies(run: &FinishedRun) -> Vec<LabReply> {

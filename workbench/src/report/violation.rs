@@ -87,7 +87,7 @@ pub(crate) struct Evidence {
 impl FirstViolation {
     /// The first violation of `explanation`, or else the crash that ended the run.
     pub fn explained(info: &RunInfo, explanation: &Explanation) -> Option<FirstViolation> {
-        let Some(reason) = explanation.reasons.first() else {
+        let Some(first) = explanation.reasons.first() else {
             let crash = crash(info)?;
             let words = format!("the failure of {}", &info.nodes[crash.node]);
             let focus = Focus { words, messages: FocusMessages::AskedAt(vec![]) };
@@ -99,8 +99,13 @@ impl FirstViolation {
             });
         };
         let events = node_events(info, explanation.of::<Conflict>().first().copied());
-        let start = reason.in_words(&info.partitions).at;
-        Some(FirstViolation { focus: reason.focus(), start, events, suspects: reason.suspects() })
+        let start = first.in_words(&info.partitions).at;
+        Some(FirstViolation {
+            focus: first.reason.focus(),
+            start,
+            events,
+            suspects: first.reason.suspects(),
+        })
     }
 
     /// Like [`FirstViolation::explained`], but also uses the history, in two cases:

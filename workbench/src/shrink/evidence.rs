@@ -34,14 +34,14 @@ pub fn clues(run: &FinishedRun, count: usize) -> Vec<Clue> {
         );
     }
     let explanation = run.explain().unwrap_or_default();
-    let clues = explanation.reasons.iter().take(count).map(|reason| {
-        let focus = reason.focus().messages;
+    let clues = explanation.reasons.iter().take(count).map(|explained| {
+        let focus = explained.reason.focus().messages;
         let planned = run.history.pairs().filter(|(_, invoked, _)| !invoked.is_final);
         let named = planned.enumerate().filter(|(_, (operation, invoked, completed))| {
             is_in_focus(&focus, &run.info.nodes[operation.node], invoked, *completed)
         });
         let operations = named.map(|(position, _)| position).collect();
-        Clue { operations, at: reason.in_words(&run.info.partitions).at }
+        Clue { operations, at: explained.in_words(&run.info.partitions).at }
     });
     clues.collect()
 }

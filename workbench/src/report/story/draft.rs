@@ -137,7 +137,11 @@ impl CheckFindings {
         CheckFindings {
             violation: FirstViolation::of(info, history, results.as_ref(), &explanation),
             finding: results.and_then(|results| results.findings().first().copied()),
-            txn_keys: explanation.reasons.first().map(|reason| reason.keys()).unwrap_or_default(),
+            txn_keys: explanation
+                .reasons
+                .first()
+                .map(|first| first.reason.keys())
+                .unwrap_or_default(),
         }
     }
 }

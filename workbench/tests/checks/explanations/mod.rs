@@ -49,7 +49,7 @@ fn explain_with(run: &Run, workload: WorkloadKind, journal: &str) -> Explanation
 }
 
 fn nouns(run: &Run, workload: WorkloadKind) -> Vec<&'static str> {
-    explain(run, workload).reasons.iter().map(|reason| reason.noun()).collect()
+    explain(run, workload).reasons.iter().map(|explained| explained.reason.noun()).collect()
 }
 
 /// Kills a node, and restarts it 100 ms later.

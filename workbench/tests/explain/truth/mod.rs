@@ -72,8 +72,11 @@ fn verify(run: &JudgedRun) -> (Vec<Explained>, Vec<String>) {
     let explanation = run.results.explain(nodes, history, Cursor::new(&run.journal)).unwrap();
     let facts = Facts::read(run);
     let (mut all, mut untrue) = (vec![], vec![]);
-    for (reason, paragraph) in
-        explanation.reasons.iter().zip(explanation.paragraphs(&run.info.partitions))
+    for (reason, paragraph) in explanation
+        .reasons
+        .iter()
+        .map(|explained| &explained.reason)
+        .zip(explanation.paragraphs(&run.info.partitions))
     {
         let json = serde_json::from_str(&reason.to_json().to_string()).unwrap();
         let (heading, lines) = (paragraph.heading, paragraph.lines);

@@ -122,7 +122,7 @@ impl WorkloadResults for Judgement {
         let explain = |Objection { kind, message, operations }: &Objection| {
             let cited = operations.iter().filter_map(|index| history.operations().get(*index));
             ExplainedObjection {
-                heading: format!("Why the {} checker {}", self.workload, kind.in_words()),
+                statement: format!("the {} checker {}", self.workload, kind.in_words()),
                 message: message.clone(),
                 operations: cited.map(|cited| CitedOperation::new(cited, nodes, history)).collect(),
             }
@@ -134,7 +134,7 @@ impl WorkloadResults for Judgement {
 #[derive(Debug, Serialize)]
 struct ExplainedObjection {
     #[serde(skip)]
-    heading: String,
+    statement: String,
     message: String,
     operations: Vec<CitedOperation>,
 }
@@ -180,7 +180,7 @@ impl Reason for ExplainedObjection {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let last = self.operations.iter().map(|operation| operation.at).max();
-        let mut paragraph = Paragraph::new(self.heading.clone(), last.unwrap_or_default());
+        let mut paragraph = Paragraph::why(self.statement.clone(), last.unwrap_or_default());
         paragraph.lines.extend(self.message.lines().map(|line| cut(line, MAX_MESSAGE_CHARS)));
         for CitedOperation { node, request, outcome, at, until } in &self.operations {
             let [request, outcome] = [request, outcome].map(|body| cut(body, MAX_BODY_CHARS));

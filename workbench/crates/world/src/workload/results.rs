@@ -409,7 +409,8 @@ impl Results {
         explanation.reasons.extend(self.explain_missed_targets(nodes, history, journal)?);
         explanation.reasons.extend(further);
 
-        explanation.reasons = one_of_each_first(explanation.reasons, |reason| reason.noun());
+        explanation.reasons =
+            one_of_each_first(explanation.reasons, |explained| explained.reason.noun());
         Ok(explanation)
     }
 
@@ -419,22 +420,22 @@ impl Results {
         nodes: &NodeNames,
         history: &History,
         mut journal: impl BufRead + Seek,
-    ) -> io::Result<Vec<Box<dyn Reason>>> {
-        let mut reasons: Vec<Box<dyn Reason>> = vec![];
+    ) -> io::Result<Vec<Explained>> {
+        let mut reasons = vec![];
         if self.missed_target(targets::HOT_KEY).is_some()
             && let Some((_, hottest)) = HottestKey::find(history)
         {
-            reasons.push(Box::new(hottest));
+            reasons.push(hottest.into());
         }
         if let Some(target) = self.missed_target(targets::BYTES) {
             journal.rewind()?;
-            reasons.push(Box::new(bytes::explain(target, nodes, &mut journal)?));
+            reasons.push(bytes::explain(target, nodes, &mut journal)?.into());
         }
         if let Some(target) = self.missed_target(targets::MESSAGES) {
             journal.rewind()?;
             let costs =
                 costs::explain(target, &self.net, history, &*self.workload, nodes, &mut journal)?;
-            reasons.push(Box::new(costs));
+            reasons.push(costs.into());
         }
         Ok(reasons)
     }

@@ -43,7 +43,7 @@ use crate::time::Time;
 use crate::workload::causes::rounding::{LOOK_ROUNDED, is_large, look_rounded};
 use crate::workload::client::{fields, read};
 use crate::workload::explanation::{
-    Annotated, ENDS, Focus, FocusMessages, MAX_EXPLAINED, Paragraph, Reason, keep_ends,
+    ENDS, Explained, Focus, FocusMessages, MAX_EXPLAINED, Paragraph, Reason, keep_ends,
 };
 use crate::workload::session::without_value;
 use crate::workload::{
@@ -230,7 +230,7 @@ impl WorkloadResults for UniqueIdsResults {
         let reasons = duplicates.into_iter().map(|duplicate| {
             let cause = (is_rounded && is_large(&duplicate.id))
                 .then(|| format!("the IDs {LOOK_ROUNDED}: send them as strings"));
-            Annotated::new(duplicate, cause)
+            Explained::new(duplicate, cause)
         });
         Ok(Explanation::new(reasons, [("duplicated id", self.duplicated.len())]))
     }

@@ -85,14 +85,14 @@ impl Reason for TooManyBytes {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let TooManyBytes { bytes_per_operation, limit, by_type } = self;
-        let heading = format!(
-            "Why servers exchanged {bytes_per_operation} bytes per operation (the target is {limit})"
+        let statement = format!(
+            "servers exchanged {bytes_per_operation} bytes per operation (the target is {limit})"
         );
         let mut types: Vec<(&String, &Sizes)> = by_type.iter().collect();
         types.sort_by_key(|(_, sizes)| Reverse(sizes.bytes));
         let at = types.first().map_or(Time::ZERO, |(_, sizes)| sizes.largest.1);
         let total = by_type.values().map(|sizes| sizes.bytes).sum::<u64>().max(1);
-        let mut paragraph = Paragraph::new(heading, at);
+        let mut paragraph = Paragraph::why(statement, at);
         let lines = types
             .into_iter()
             .map(|(name, sizes)| format!("{}: {}", cut(name, ID), sizes.in_words(total)));

@@ -209,9 +209,9 @@ impl Reason for TooManyMessages {
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let limit = self.limit;
         let took = rounded(self.per_operation, limit);
-        let heading =
-            format!("Why servers exchanged {took} messages per operation (the target is {limit})");
-        let mut paragraph = Paragraph::new(heading, self.costs.first.unwrap_or(Time::ZERO));
+        let statement =
+            format!("servers exchanged {took} messages per operation (the target is {limit})");
+        let mut paragraph = Paragraph::why(statement, self.costs.first.unwrap_or(Time::ZERO));
         if self.has_probes {
             paragraph.line(
                 "unlike the target, these counts include the probes after the faults".to_owned(),

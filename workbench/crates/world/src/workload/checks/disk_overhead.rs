@@ -115,7 +115,7 @@ impl Reason for DiskOverhead {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let DiskOverhead { at, node, size, data, limit, operations, .. } = self;
-        let mut paragraph = Paragraph::new(format!("Why the disk of {node} is too large"), *at);
+        let mut paragraph = Paragraph::why(format!("the disk of {node} is too large"), *at);
         let operations = counted(*operations, "successful operation");
         paragraph.line(format!(
             "at {at}, after {operations} and a second without requests, it held {size} bytes"

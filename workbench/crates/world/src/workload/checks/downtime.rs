@@ -205,8 +205,8 @@ impl Reason for LongGap {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let Downtime { window, from, .. } = &self.downtime;
-        let heading = format!("Why no operation succeeded for {} ms", self.downtime.millis());
-        let mut paragraph = Paragraph::new(heading, *from);
+        let statement = format!("no operation succeeded for {} ms", self.downtime.millis());
+        let mut paragraph = Paragraph::why(statement, *from);
         paragraph.line(fault_in_words(window));
         paragraph.line(format!(
             "the majority {} stayed connected, so it must keep working, but the downtime started at {from}",

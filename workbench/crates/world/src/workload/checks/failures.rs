@@ -274,7 +274,7 @@ impl Reason for FailedRequest {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let FailedRequest { node, request, invoked, failed, failure, outages, .. } = self;
-        let mut paragraph = Paragraph::new(format!("How a request to {node} failed"), *invoked);
+        let mut paragraph = Paragraph::how(format!("a request to {node} failed"), *invoked);
         let phase = if self.is_final { ", in the final phase" } else { "" };
         paragraph.line(format!("{request} was sent at {}{phase}", self.requested));
         if self.is_during_start_up {

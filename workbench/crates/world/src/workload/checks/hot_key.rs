@@ -22,8 +22,8 @@ impl Reason for HottestKey {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let HottestKey { service, key, writes, bytes, all_keys, all_bytes, max_percent } = self;
-        let heading = format!("Why the key {key} of {service} is a hot key");
-        let mut paragraph = Paragraph::new(heading, Time::ZERO);
+        let statement = format!("the key {key} of {service} is a hot key");
+        let mut paragraph = Paragraph::why(statement, Time::ZERO);
         paragraph.line(format!(
             "it took {}% of the bytes that were written to the services (the target is {max_percent}%)",
             self.percent()

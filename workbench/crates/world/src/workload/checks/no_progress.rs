@@ -215,8 +215,8 @@ impl Reason for NoProgress {
         };
         let missing = joined(self.missing.iter(), "or");
 
-        let heading = format!("Why the {who} did not serve requests in time");
-        let mut paragraph = Paragraph::new(heading, *from);
+        let statement = format!("the {who} did not serve requests in time");
+        let mut paragraph = Paragraph::why(statement, *from);
         paragraph.lines.extend(self.last_change.as_ref().map(LastChange::in_words));
         paragraph.line(format!(
             "from {from} on, {situation}, but no {missing} succeeded in the next {limit_seconds} s"

@@ -110,8 +110,7 @@ impl Reason for OneNode {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let OneNode { node, from, limit_seconds, outcomes, serving, .. } = self;
-        let mut paragraph =
-            Paragraph::new(format!("Why {node} did not serve requests in time"), *from);
+        let mut paragraph = Paragraph::why(format!("{node} did not serve requests in time"), *from);
         let nodes = if self.has_fixed_members { "nodes" } else { "members" };
         paragraph.line(format!(
             "from {from} on, all {nodes} were running and connected, and for {limit_seconds} s only {node} got requests"

@@ -147,12 +147,12 @@ impl Reason for StandingQueue {
         let StandingQueue { node, capacity, queue, healed, at, late_replies } = self;
         let QueueState { length, last_empty, .. } = *queue;
         let start = late_replies.as_ref().map_or(last_empty, LateReplies::start);
-        let heading = match self.trend() {
-            Trend::Growing => format!("Why {node} stays overloaded"),
-            Trend::Draining | Trend::Unclear => format!("Why {node}'s queue did not drain in time"),
+        let statement = match self.trend() {
+            Trend::Growing => format!("{node} stays overloaded"),
+            Trend::Draining | Trend::Unclear => format!("{node}'s queue did not drain in time"),
         };
 
-        let mut paragraph = Paragraph::new(heading, start);
+        let mut paragraph = Paragraph::why(statement, start);
         paragraph.line(format!("the faults and the clients' requests ended at {healed}"));
         paragraph.line(format!(
             "at {at}, {node}'s queue held {length} messages, which is {:.1} s of work at {capacity} per second. \

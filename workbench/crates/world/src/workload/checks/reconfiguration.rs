@@ -154,7 +154,7 @@ impl Reason for Stall {
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let Stall { requested, since, until, outcomes, .. } = self;
         let [old, new] = [&self.old_members, &self.new_members].map(|nodes| listed(nodes.iter()));
-        let mut paragraph = Paragraph::new("Why the members did not change".to_owned(), *requested);
+        let mut paragraph = Paragraph::why("the members did not change".to_owned(), *requested);
         paragraph.lines.extend(self.last_change.as_ref().map(LastChange::in_words));
         paragraph.line(format!(
             "at {requested}, the workbench asked to change the members from {old} to {new}"

@@ -313,7 +313,7 @@ impl Reason for NotServing {
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let NotServing { from, missing, nodes } = self;
         let start = nodes.iter().map(|attempts| attempts.first).min().unwrap_or(*from);
-        let mut paragraph = Paragraph::new(format!("Why {}", self.summary()), start);
+        let mut paragraph = Paragraph::why(self.summary(), start);
         paragraph.line(format!("from {from} on, the cluster's nodes were running and connected"));
         for Attempts { node, outcomes, last, last_request, .. } in nodes.iter().take(MAX_SHOWN) {
             let noun = if missing.is_empty() { "failed final request" } else { "request" };

@@ -94,8 +94,7 @@ impl Reason for Silence {
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let names = listed(self.silent_nodes.iter().map(|silent| &silent.node));
         let start = self.silent_nodes.iter().map(|silent| silent.since).min().unwrap_or_default();
-        let mut paragraph =
-            Paragraph::new(format!("How {names} stopped completing operations"), start);
+        let mut paragraph = Paragraph::how(format!("{names} stopped completing operations"), start);
         let describe = |silent: &SilentNode| {
             let SilentNode { node, since, timeouts, last_request, last_sent } = silent;
             format!(

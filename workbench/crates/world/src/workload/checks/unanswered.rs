@@ -14,7 +14,7 @@ use crate::names::NodeNames;
 use crate::record::classification::{Purpose, operations_for};
 use crate::record::history::{Failure, History, Process};
 use crate::workload::Results;
-use crate::workload::explanation::{Annotated, Reason};
+use crate::workload::explanation::{Explained, Reason};
 
 /// The findings which say that no node returned an acknowledged value.
 const NEVER_RETURNED: [Finding; 2] = [Finding::LOST, Finding("unseen")];
@@ -26,8 +26,8 @@ const DATA_MAY_EXIST: &str =
 #[derive(Default)]
 pub struct FailureReasons {
     /// The failure that has caused the run's other findings, if one has.
-    pub root: Option<Box<dyn Reason>>,
-    pub others: Vec<Box<dyn Reason>>,
+    pub root: Option<Explained>,
+    pub others: Vec<Explained>,
 }
 
 impl FailureReasons {
@@ -46,12 +46,12 @@ impl FailureReasons {
         let mut explained_finals = vec![];
         match Ending::find(results, nodes, history, &failed) {
             Ending::AlreadyExplained => {}
-            Ending::Silence { silence, is_root } => reasons.add(silence, is_root),
+            Ending::Silence { silence, is_root } => reasons.add(silence.into(), is_root),
             Ending::FailedFinals { finals, is_root } => {
                 journal.rewind()?;
                 if let Some(request) = failures::explain(&finals, nodes, history, journal)? {
                     let note = if is_root { Some(DATA_MAY_EXIST.to_owned()) } else { None };
-                    reasons.add(Annotated::new(request, note), is_root);
+                    reasons.add(Explained::new(request, note), is_root);
                 }
                 explained_finals = finals;
             }
@@ -68,17 +68,17 @@ impl FailureReasons {
         if has_too_many_failures(results) && !is_explained {
             journal.rewind()?;
             if let Some(request) = failures::explain(&unexcused, nodes, history, journal)? {
-                reasons.others.insert(0, Box::new(request));
+                reasons.others.insert(0, request.into());
             }
         }
         Ok(reasons)
     }
 
-    fn add(&mut self, reason: impl Reason, is_root: bool) {
+    fn add(&mut self, reason: Explained, is_root: bool) {
         if is_root {
-            self.root = Some(Box::new(reason));
+            self.root = Some(reason);
         } else {
-            self.others.push(Box::new(reason));
+            self.others.push(reason);
         }
     }
 }

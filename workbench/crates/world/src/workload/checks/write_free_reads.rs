@@ -133,7 +133,7 @@ impl Reason for WriteFreeReads {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let from = self.reads.first().map_or(Time::ZERO, |read| read.at);
-        let mut paragraph = Paragraph::new(format!("Why {}", self.summary()), from);
+        let mut paragraph = Paragraph::why(self.summary(), from);
         let reads = counted(self.reads.len(), "read");
         paragraph.line(format!(
             "from {from} on, the majority got {reads}, one at a time, and no other request"

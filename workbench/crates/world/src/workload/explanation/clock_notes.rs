@@ -1,6 +1,6 @@
 //! Adds notes about wrong wall clocks to an explanation.
 
-use super::{Annotated, Explanation, Reason, abridged};
+use super::{Explained, Explanation, abridged};
 use crate::record::clocks::{ClockChange, clock_changes, were_unread};
 use crate::record::history::History;
 use crate::time::Time;
@@ -14,16 +14,14 @@ pub fn mention_clocks(explanation: &mut Explanation, history: &History) {
     if changes.is_empty() || were_unread(history) {
         return;
     }
-    let annotate = |reason: Box<dyn Reason>| {
-        let notes = notes(&*reason, &changes);
-        Box::new(Annotated { reason, notes, at: None }) as Box<dyn Reason>
-    };
-    explanation.reasons = explanation.reasons.drain(..).map(annotate).collect();
+    for explained in &mut explanation.reasons {
+        explained.notes.extend(notes(explained, &changes));
+    }
 }
 
-fn notes(reason: &dyn Reason, changes: &[ClockChange]) -> Vec<String> {
-    let mut suspects = reason.focus().operations();
-    let from = suspects.iter().map(|(_, time)| *time).fold(reason.in_words(&[]).at, Time::min);
+fn notes(explained: &Explained, changes: &[ClockChange]) -> Vec<String> {
+    let mut suspects = explained.reason.focus().operations();
+    let from = suspects.iter().map(|(_, time)| *time).fold(explained.in_words(&[]).at, Time::min);
     // Keep only each node's last operation.
     suspects.sort_by(|one, other| one.0.cmp(&other.0).then(other.1.cmp(&one.1)));
     suspects.dedup_by(|(one, _), (other, _)| one == other);

@@ -71,34 +71,24 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
     }
 }
 
-/// A `Reason` with notes about its causes. The notes appear in the paragraph, but not in the JSON.
-///
-/// This is a wrapper because adding a `notes` field to the public `Reason` types would be a breaking change.
-/// Don't add another wrapper type, because [`Explanation::of`] can only unwrap an `Annotated`.
+/// A violation, with notes about its causes. The notes appear in the paragraph, but not in the JSON.
 #[derive(Debug)]
-pub(crate) struct Annotated {
-    reason: Box<dyn Reason>,
-    notes: Vec<String>,
+pub struct Explained {
+    /// The violation.
+    pub reason: Box<dyn Reason>,
+    /// Sentences that follow the reason's own.
+    pub notes: Vec<String>,
     /// The time of the cause, if only the notes name it.
     pub at: Option<Time>,
 }
 
-impl Annotated {
-    pub(crate) fn new(reason: impl Reason, notes: impl IntoIterator<Item = String>) -> Annotated {
-        Annotated { reason: Box::new(reason), notes: notes.into_iter().collect(), at: None }
-    }
-}
-
-impl Reason for Annotated {
-    fn noun(&self) -> &'static str {
-        self.reason.noun()
+impl Explained {
+    pub(crate) fn new(reason: impl Reason, notes: impl IntoIterator<Item = String>) -> Explained {
+        Explained { reason: Box::new(reason), notes: notes.into_iter().collect(), at: None }
     }
 
-    fn to_json(&self) -> JsonValue {
-        self.reason.to_json()
-    }
-
-    fn in_words(&self, partitions: &[PartitionRecord]) -> Paragraph {
+    /// Describes the violation and its causes. `partitions` are the run's network partitions.
+    pub fn in_words(&self, partitions: &[PartitionRecord]) -> Paragraph {
         let mut paragraph = self.reason.in_words(partitions);
         if self.reason.reports_no_cause() && !self.notes.is_empty() {
             paragraph.lines.pop();
@@ -108,24 +98,15 @@ impl Reason for Annotated {
         paragraph
     }
 
-    fn focus(&self) -> Focus {
-        self.reason.focus()
+    /// The reason, if its type is `R`.
+    pub fn reason_as<R: Reason>(&self) -> Option<&R> {
+        (&*self.reason as &dyn Any).downcast_ref()
     }
+}
 
-    fn suspects(&self) -> Vec<(String, Time)> {
-        self.reason.suspects()
-    }
-
-    fn keys(&self) -> Vec<String> {
-        self.reason.keys()
-    }
-
-    fn described_outages(&self) -> Vec<Time> {
-        self.reason.described_outages()
-    }
-
-    fn reports_no_cause(&self) -> bool {
-        self.reason.reports_no_cause() && self.notes.is_empty()
+impl<R: Reason> From<R> for Explained {
+    fn from(reason: R) -> Explained {
+        Explained::new(reason, [])
     }
 }
 
@@ -169,7 +150,7 @@ pub enum FocusMessages {
 #[derive(Debug, Default)]
 pub struct Explanation {
     /// The first violations, 1,000 at most.
-    pub reasons: Vec<Box<dyn Reason>>,
+    pub reasons: Vec<Explained>,
     /// How many violations didn't fit in `reasons`, by kind. Each kind is named by its `Reason::noun`.
     pub unexplained: Vec<(&'static str, usize)>,
     /// The outages of the run.
@@ -181,6 +162,8 @@ pub struct Explanation {
 pub struct Paragraph {
     /// What is explained: `Why value 17 was lost`.
     pub heading: String,
+    /// The heading as a statement: `value 17 was lost`. `None` for a heading such as the name of an anomaly.
+    pub statement: Option<String>,
     /// The sentences of the explanation.
     pub lines: Vec<String>,
     /// A table that illustrates the explanation, if there is one.
@@ -231,22 +214,18 @@ pub struct TextBox {
 impl Explanation {
     /// Keeps the first [`MAX_EXPLAINED`] reasons. The argument `counts` gives the total for each kind of violation,
     /// such as `("lost value", 1500)`. Both arguments must list the kinds in the same order.
-    pub fn new<R: Reason>(
+    pub fn new<R: Into<Explained>>(
         reasons: impl IntoIterator<Item = R>,
         counts: impl IntoIterator<Item = (&'static str, usize)>,
     ) -> Explanation {
-        let reasons = reasons.into_iter().take(MAX_EXPLAINED);
-        let reasons: Vec<_> = reasons.map(|reason| Box::new(reason) as Box<dyn Reason>).collect();
+        let reasons = reasons.into_iter().take(MAX_EXPLAINED).map(R::into).collect();
         let unexplained = count_by_noun(counts, MAX_EXPLAINED..usize::MAX);
         Explanation { reasons, unexplained, outages: vec![] }
     }
 
     /// The reasons whose type is `R`.
     pub fn of<R: Reason>(&self) -> Vec<&R> {
-        fn find<R: Reason>(reason: &dyn Any) -> Option<&R> {
-            reason.downcast_ref().or_else(|| find(&*reason.downcast_ref::<Annotated>()?.reason))
-        }
-        self.reasons.iter().filter_map(|reason| find(&**reason)).collect()
+        self.reasons.iter().filter_map(Explained::reason_as).collect()
     }
 
     /// Whether there is nothing to explain.
@@ -256,7 +235,7 @@ impl Explanation {
 
     /// The entry in `results.json`. It has the key `reasons`, and also `unexplained` if that list is not empty.
     pub fn to_json(&self) -> JsonValue {
-        let reasons = self.reasons.iter().map(|reason| reason.to_json());
+        let reasons = self.reasons.iter().map(|explained| explained.reason.to_json());
         let mut json = BTreeMap::new();
         json.insert("reasons", JsonValue::of(&reasons.collect::<Vec<_>>()));
         if !self.unexplained.is_empty() {
@@ -280,23 +259,24 @@ impl Explanation {
 
     /// Every explanation, in order.
     pub fn paragraphs(&self, partitions: &[PartitionRecord]) -> impl Iterator<Item = Paragraph> {
-        self.reasons.iter().map(|reason| {
-            let mut paragraph = reason.in_words(partitions);
+        self.reasons.iter().map(|explained| {
+            let mut paragraph = explained.in_words(partitions);
             let lines = &mut paragraph.lines;
             if lines.len() > MAX_LINES {
                 let middle = MAX_LINES / 2..lines.len() - MAX_LINES / 3;
                 let mark = not_shown(middle.len(), "more line");
                 lines.splice(middle, mark);
             }
-            lines.extend(outage_notes::describe(&self.outages, &reason.suspects(), paragraph.at));
+            let suspects = explained.reason.suspects();
+            lines.extend(outage_notes::describe(&self.outages, &suspects, paragraph.at));
             paragraph
         })
     }
 
     /// The start of each outage that the first paragraph describes.
     pub fn described_outages(&self, partitions: &[PartitionRecord]) -> Vec<Time> {
-        let Some(reason) = self.reasons.first() else { return vec![] };
-        let at = reason.in_words(partitions).at;
+        let Some(first @ Explained { reason, .. }) = self.reasons.first() else { return vec![] };
+        let at = first.in_words(partitions).at;
         let (noted, _) = outage_notes::choose(&self.outages, &reason.suspects(), at);
         noted.into_iter().map(|outage| outage.from).chain(reason.described_outages()).collect()
     }
@@ -315,7 +295,7 @@ impl Explanation {
     /// Counts how many violations of each kind are in the range `positions`: `13 lost values and 89 incomplete values`.
     /// Positions start at 0, and the violations in `reasons` come before the violations in `unexplained`.
     pub fn counts(&self, positions: Range<usize>) -> String {
-        let explained = self.reasons.iter().map(|reason| (reason.noun(), 1));
+        let explained = self.reasons.iter().map(|explained| (explained.reason.noun(), 1));
         let unexplained = self.unexplained.iter().copied();
         let counts = count_by_noun(explained.chain(unexplained), positions);
         joined(counts.into_iter().map(|(noun, count)| counted(count, noun)), "and")
@@ -345,7 +325,28 @@ fn count_by_noun(
 impl Paragraph {
     /// A paragraph with no sentences yet.
     pub fn new(heading: String, at: Time) -> Paragraph {
-        Paragraph { heading, lines: vec![], grid: None, at, value: None, bars: None, boxes: vec![] }
+        Paragraph {
+            heading,
+            statement: None,
+            lines: vec![],
+            grid: None,
+            at,
+            value: None,
+            bars: None,
+            boxes: vec![],
+        }
+    }
+
+    /// A paragraph that explains why `statement` is true.
+    pub fn why(statement: String, at: Time) -> Paragraph {
+        let paragraph = Paragraph::new(format!("Why {statement}"), at);
+        Paragraph { statement: Some(statement), ..paragraph }
+    }
+
+    /// A paragraph that tells how `statement` came true.
+    pub fn how(statement: String, at: Time) -> Paragraph {
+        let paragraph = Paragraph::new(format!("How {statement}"), at);
+        Paragraph { statement: Some(statement), ..paragraph }
     }
 
     /// Adds a sentence.
@@ -353,16 +354,9 @@ impl Paragraph {
         self.lines.push(text);
     }
 
-    /// The heading as a statement, such as `value 0 was lost`. `None` for a heading like the name of an anomaly.
-    pub fn statement(&self) -> Option<&str> {
-        let without_note = self.heading.strip_suffix(" (not checked by Maelstrom)");
-        let heading = without_note.unwrap_or(&self.heading);
-        heading.strip_prefix("Why ").or(heading.strip_prefix("How ")).or(without_note)
-    }
-
     /// The statement, or else the name of the anomaly.
     pub fn problem(&self) -> &str {
-        self.statement().unwrap_or(self.heading.trim_start_matches("The "))
+        self.statement.as_deref().unwrap_or(self.heading.trim_start_matches("The "))
     }
 
     /// The paragraph for a terminal, after an empty line.

@@ -146,7 +146,7 @@ impl Reason for StuckConsumer {
         let StuckConsumer { node, position, polls, end, acknowledged: (writer, written), .. } =
             self;
         let (count, first, last) = (counted(polls.len(), "poll"), polls[0], polls[polls.len() - 1]);
-        let mut paragraph = Paragraph::new(format!("Why a consumer is {}", self.summary()), first);
+        let mut paragraph = Paragraph::why(format!("a consumer is {}", self.summary()), first);
         paragraph.line(format!("{writer} acknowledged a message with offset {end} at {written}"));
         paragraph.line(format!(
             "from {first} to {last}, {node} answered {count} for offset {position} without a message of that key"

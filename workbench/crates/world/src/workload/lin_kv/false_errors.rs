@@ -95,8 +95,9 @@ impl Reason for FalseError {
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let FalseError { key, code, proof, failed } = self;
         let error = failed.failure.as_deref().unwrap_or_default();
-        let heading = format!("Why {error} for key {key} is false (not checked by Maelstrom)");
-        let mut paragraph = Paragraph::new(heading, failed.asked);
+        let statement = format!("{error} for key {key} is false");
+        let mut paragraph = Paragraph::why(statement, failed.asked);
+        paragraph.heading += " (not checked by Maelstrom)";
         let (fact, meaning) = match code {
             ErrorCode::KeyDoesNotExist => ("so the key exists", "key-does-not-exist"),
             _ => ("and no other value can have been written since", "precondition-failed"),

@@ -21,8 +21,8 @@ impl Reason for WrongRead {
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let WrongRead { nodes, value, acceptable, off_by, between, clues, more_clues } = self;
         let readers = self.readers();
-        let heading = format!("Why {readers} returned a final sum of {value}, not {acceptable}");
-        let mut paragraph = Paragraph::new(heading, self.moment());
+        let statement = format!("{readers} returned a final sum of {value}, not {acceptable}");
+        let mut paragraph = Paragraph::why(statement, self.moment());
         let off = match (off_by.abs(), *off_by < 0) {
             (off, true) if *between => format!("{off} less than the nearest valid sum"),
             (off, false) if *between => format!("{off} more than the nearest valid sum"),

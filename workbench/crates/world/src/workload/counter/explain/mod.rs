@@ -21,7 +21,7 @@ use crate::record::history::{History, Kind};
 use crate::time::Time;
 use crate::workload::causes::duplicated_cas::{self, DuplicatedCas};
 use crate::workload::causes::service_requests;
-use crate::workload::explanation::{Annotated, MAX_EXPLAINED};
+use crate::workload::explanation::{Explained, MAX_EXPLAINED};
 
 /// How many clues are described for a read. The rest are only counted.
 const MAX_CLUES: usize = 3;
@@ -56,7 +56,7 @@ pub fn explain(
     nodes: &NodeNames,
     history: &History,
     journal: &mut dyn BufRead,
-) -> io::Result<Vec<Annotated>> {
+) -> io::Result<Vec<Explained>> {
     if results.errors.is_empty() {
         return Ok(vec![]);
     }
@@ -92,11 +92,9 @@ impl Diagnosis {
             && self.causes == other.causes
     }
 
-    fn into_reason(mut self, nodes: &NodeNames) -> Annotated {
+    fn into_reason(mut self, nodes: &NodeNames) -> Explained {
         self.read.nodes.sort_by_key(|(node, _)| nodes.place(node));
-        let mut reason = Annotated::new(self.read, self.causes);
-        reason.at = self.first_reset;
-        reason
+        Explained { at: self.first_reset, ..Explained::new(self.read, self.causes) }
     }
 }
 

@@ -27,7 +27,7 @@ use crate::time::Time;
 use crate::workload::causes::duplicated_cas::{self, DuplicatedCas};
 use crate::workload::causes::service_requests::ServiceRequest;
 use crate::workload::explanation::{
-    Annotated, Explanation, MAX_EXPLAINED, Reason, not_shown, one_of_each_first,
+    Explained, Explanation, MAX_EXPLAINED, Reason, not_shown, one_of_each_first,
 };
 
 const MAX_SKIPPED: usize = 3;
@@ -141,11 +141,11 @@ struct LogExplainer<'a> {
 }
 
 impl<'a> LogExplainer<'a> {
-    fn explain(&self, anomaly: &LogAnomaly<'a>) -> Box<dyn Reason> {
+    fn explain(&self, anomaly: &LogAnomaly<'a>) -> Explained {
         let key = &self.history.keys[anomaly.key];
         let log = &self.logs[anomaly.key];
         if let LogFault::WrongCommit(wrong) = &anomaly.fault {
-            return Box::new(BrokenCommit::new(anomaly.name(), wrong, key, log, self.nodes));
+            return BrokenCommit::new(anomaly.name(), wrong, key, log, self.nodes).into();
         }
 
         let skipped = match &anomaly.fault {
@@ -155,7 +155,7 @@ impl<'a> LogExplainer<'a> {
         let omitted = not_shown(skipped.saturating_sub(MAX_SKIPPED), "more skipped message");
         let cause = cause::find(anomaly, key, log, self.history, self.duplicated);
         let notes = self.readers(anomaly).into_iter().chain(omitted).chain(cause);
-        Box::new(Annotated::new(self.broken_log(anomaly), notes))
+        Explained::new(self.broken_log(anomaly), notes)
     }
 
     /// If a node never returned a message, names the nodes that did.

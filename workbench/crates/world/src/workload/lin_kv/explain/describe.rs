@@ -55,9 +55,8 @@ impl Reason for ImpossibleAnswers {
     }
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
-        let heading =
-            format!("Why {} is not linearizable", self.failing.notation.register(self.key));
-        let mut paragraph = Paragraph::new(heading, self.failing.asked);
+        let statement = format!("{} is not linearizable", self.failing.notation.register(self.key));
+        let mut paragraph = Paragraph::why(statement, self.failing.asked);
         paragraph.lines = match &self.excerpt {
             None => self.all_answers(),
             Some(excerpt) => self.some_answers(excerpt),

@@ -29,12 +29,12 @@ impl Reason for MissingValue {
 
     fn in_words(&self, partitions: &[PartitionRecord]) -> Paragraph {
         let value = self.value;
-        let heading = if self.lost {
-            format!("Why value {value} was lost")
+        let statement = if self.lost {
+            format!("value {value} was lost")
         } else {
-            format!("Why value {value} is missing from {}", self.nodes("and", |_| true))
+            format!("value {value} is missing from {}", self.nodes("and", |_| true))
         };
-        let mut paragraph = Paragraph::new(heading, self.turning_point());
+        let mut paragraph = Paragraph::why(statement, self.turning_point());
         paragraph.value = Some(value);
 
         let NodeAt { node, time } = &self.asked;

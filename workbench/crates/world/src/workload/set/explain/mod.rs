@@ -24,7 +24,7 @@ use crate::record::outages::{Outage, kill_between, outages};
 use crate::record::value_set::ValueSet;
 use crate::time::Time;
 use crate::workload::Explanation;
-use crate::workload::explanation::{Annotated, MAX_EXPLAINED, got, one_of_each_first};
+use crate::workload::explanation::{Explained, MAX_EXPLAINED, got, one_of_each_first};
 
 /// An explanation describes at most this many nodes that are missing a value, and only counts the rest.
 const DESCRIBED: usize = 10;
@@ -269,7 +269,7 @@ impl<'a> ValueReads<'a> {
         nodes: &NodeNames,
         missing: Vec<MissingValue>,
         journal: &mut dyn BufRead,
-    ) -> io::Result<Vec<Annotated>> {
+    ) -> io::Result<Vec<Explained>> {
         let added_at: Vec<Time> =
             self.adds.iter().map(|(_, invocation, _)| invocation.time).collect();
         let sent = SentValues::read(
@@ -290,7 +290,7 @@ impl<'a> ValueReads<'a> {
                 }
             }
             let notes = self.notes_on_waiting(&missing, &sent, nodes);
-            explained.push(Annotated::new(missing, notes));
+            explained.push(Explained::new(missing, notes));
         }
         Ok(explained)
     }

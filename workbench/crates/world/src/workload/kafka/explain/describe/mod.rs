@@ -50,7 +50,7 @@ impl Reason for BrokenLog {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let at = self.answers.iter().map(|answer| answer.asked).min().unwrap_or_default();
-        let mut paragraph = Paragraph::new(self.heading(), at);
+        let mut paragraph = self.empty_paragraph(at);
         paragraph.lines = self.lines();
         paragraph.lines.extend(self.overwrite.as_ref().map(Overwrite::in_words));
         paragraph.grid = Some(self.log.grid());
@@ -80,30 +80,33 @@ impl Reason for BrokenLog {
 }
 
 impl BrokenLog {
-    fn heading(&self) -> String {
+    fn empty_paragraph(&self, at: Time) -> Paragraph {
         let key = cut(&self.key, ID);
-        let [first, ..] = self.answers.as_slice() else { return format!("Key {key}") };
+        let [first, ..] = self.answers.as_slice() else {
+            return Paragraph::new(format!("Key {key}"), at);
+        };
         let (message, position) = (cut(&first.message, ID), first.position());
-        match self.anomaly {
-            "inconsistent-offsets" => format!("Why {position} of key {key} has several messages"),
-            "duplicate" => format!("Why message {message} of key {key} has several offsets"),
-            "lost-write" => format!("Why message {message} of key {key} was lost"),
-            "unseen" => format!("Why message {message} of key {key} was never read"),
+        let statement = match self.anomaly {
+            "inconsistent-offsets" => format!("{position} of key {key} has several messages"),
+            "duplicate" => format!("message {message} of key {key} has several offsets"),
+            "lost-write" => format!("message {message} of key {key} was lost"),
+            "unseen" => format!("message {message} of key {key} was never read"),
             "incomplete" => {
                 let node = self.missing_from.as_deref().unwrap_or_default();
-                format!("Why {node} never returned message {message} of key {key}")
+                format!("{node} never returned message {message} of key {key}")
             }
-            "G1a" => format!("Why message {message} of key {key} was read, though its send failed"),
+            "G1a" => format!("message {message} of key {key} was read, though its send failed"),
             "G1c-realtime" => {
-                format!("Why message {message} of key {key} was read before it was sent")
+                format!("message {message} of key {key} was read before it was sent")
             }
             "never-sent" => {
-                format!("Why message {message} of key {key} was read, though no client sent it")
+                format!("message {message} of key {key} was read, though no client sent it")
             }
-            "int-poll-skip" | "poll-skip" => format!("Why a poll of key {key} skipped messages"),
-            "nonmonotonic-send" => format!("Why key {key} has messages out of order"),
-            _ => format!("Why a poll of key {key} went backwards"),
-        }
+            "int-poll-skip" | "poll-skip" => format!("a poll of key {key} skipped messages"),
+            "nonmonotonic-send" => format!("key {key} has messages out of order"),
+            _ => format!("a poll of key {key} went backwards"),
+        };
+        Paragraph::why(statement, at)
     }
 
     /// The sentences below the heading.

@@ -57,14 +57,15 @@ impl Explainer<'_> {
             Evidence::Diverged { key, .. } => format!("Nodes disagree on {}", self.key(*key)),
             _ => format!("The {noun}{}", anomaly.name_in_brackets()),
         };
-        let (heading, models) = match prohibition(anomaly, self.models, self.notation.is_imported())
-        {
-            Some(models) => (format!("{title}: {models}"), models),
-            None => {
-                let step = self.deciding_step(evidence).unwrap_or_default();
-                (format!("{title}{step} ({UNCHECKED})"), UNCHECKED.to_owned())
-            }
-        };
+        let (heading, statement, models) =
+            match prohibition(anomaly, self.models, self.notation.is_imported()) {
+                Some(models) => (format!("{title}: {models}"), None, models),
+                None => {
+                    let step = self.deciding_step(evidence).unwrap_or_default();
+                    let statement = format!("{title}{step}");
+                    (format!("{statement} ({UNCHECKED})"), Some(statement), UNCHECKED.to_owned())
+                }
+            };
 
         let transactions =
             named.iter().zip(1..).map(|(index, number)| self.transaction(*index, number));
@@ -74,6 +75,7 @@ impl Explainer<'_> {
             cause: self.lost_write(evidence),
             dropped_write: None,
             heading,
+            statement,
             models,
             transactions: transactions.collect(),
             sentences,

@@ -27,6 +27,9 @@ pub struct AnomalyStory {
     pub dropped_write: Option<String>,
     #[serde(skip)]
     pub heading: String,
+    /// See [`Paragraph::statement`].
+    #[serde(skip)]
+    pub statement: Option<String>,
     /// Which of the required models forbid the anomaly: `read-committed forbids this`.
     pub models: String,
     /// The transactions involved, which the sentences call `T1`, `T2`, and so on.
@@ -111,6 +114,7 @@ impl Reason for AnomalyStory {
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let first = self.transactions.iter().map(|transaction| transaction.asked).min();
         let mut paragraph = Paragraph::new(self.heading.clone(), first.unwrap_or(Time::ZERO));
+        paragraph.statement.clone_from(&self.statement);
         paragraph.lines.extend(self.cause.clone());
         self.sentences.iter().for_each(|sentence| paragraph.line(sentence.clone()));
         paragraph.lines.extend(self.transactions.iter().map(StoryTransaction::in_words));
