@@ -39,20 +39,27 @@ const QUIET: Duration = Duration::from_secs(10);
 /// A race that a challenge's correct servers pass with all of its checks, except for the limits on costs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum DirectedRace {
-    /// A partition outlasts the last request by ten seconds. Finds nodes that need a later write to repair a loss.
+    /// A partition outlasts the last request by ten seconds.
+    ///
+    /// Finds nodes that need a later write to repair a loss.
     QuietPartition,
-    /// A partition outlasts the last request by several minutes. Finds nodes that give up, or whose exponential
-    /// backoff has no cap.
+    /// A partition outlasts the last request by several minutes.
+    ///
+    /// Finds nodes that give up, or whose exponential backoff has no cap.
     StretchedPartition,
     /// Partitions start and heal during the requests, even if the challenge has none.
     RandomPartitions,
-    /// One node gets all requests, and the last ones overtake its peers' replies. Finds nodes that take an old
-    /// acknowledgement for a new one.
+    /// One node gets all requests, and the last ones overtake its peers' replies.
+    ///
+    /// Finds nodes that take an old acknowledgement for a new one.
     OneWriter,
-    /// Consumers stop at different offsets, and continue after the recovery. Finds logs that can't be read from there.
+    /// Consumers stop at different offsets, and continue after the recovery.
+    ///
+    /// Finds logs that can't be read from there.
     LaggingConsumers,
-    /// Requests have legal but unusual values. Finds nodes that rely on the usual ones, for example that an echo is a
-    /// string, or that writes increase.
+    /// Requests have legal but unusual values.
+    ///
+    /// Finds nodes that rely on the usual ones, for example that an echo is a string, or that writes increase.
     UnusualValues,
 }
 

@@ -40,11 +40,17 @@ const FAULT_DELAYS: [u64; 2] = [4, 60];
 /// A race that needs no particular workload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum GeneralRace {
-    /// One node is cut off, killed or paused for nearly the whole run. Finds nodes that give up after some retries.
+    /// One node is cut off, killed or paused for nearly the whole run.
+    ///
+    /// Finds nodes that give up after some retries.
     LongFault,
-    /// Some messages arrive after their senders have timed out. Finds requests that do harm after their own retry.
+    /// Some messages arrive after their senders have timed out.
+    ///
+    /// Finds requests that do harm after their own retry.
     LateRequest,
-    /// Nodes are killed just after requests. Finds nodes that send before they save, or save a change in two steps.
+    /// Nodes are killed just after requests.
+    ///
+    /// Finds nodes that send before they save, or save a change in two steps.
     SuddenKill,
 }
 

@@ -33,42 +33,69 @@ pub const MIN_NODES: usize = 3;
 /// An interleaving of requests and faults that a run aims for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Race {
-    /// One node handles several writes at once. Finds timestamps that are not unique.
+    /// One node handles several writes at once.
+    ///
+    /// Finds timestamps that are not unique.
     ConcurrentWrites,
-    /// Two nodes that can't reach each other compete for a third node's vote. The third node restarts. Finds Paxos
-    /// promises that are not saved.
+    /// Two nodes that can't reach each other compete for a third node's vote. The third node restarts.
+    ///
+    /// Finds Paxos promises that are not saved.
     Duel,
-    /// A node restarts between two writes that reach different majorities. Finds ballots that are used twice.
+    /// A node restarts between two writes that reach different majorities.
+    ///
+    /// Finds ballots that are used twice.
     RestartedWriter,
-    /// All nodes restart at once. Finds acknowledged writes that are not saved.
+    /// All nodes restart at once.
+    ///
+    /// Finds acknowledged writes that are not saved.
     Blackout,
-    /// One node misses many writes, and is then the only one to get requests. Finds nodes that never catch up.
+    /// One node misses many writes, and is then the only one to get requests.
+    ///
+    /// Finds nodes that never catch up.
     Straggler,
-    /// A node rejoins just as another is cut off. Finds leases that outlive their leader's term.
+    /// A node rejoins just as another is cut off.
+    ///
+    /// Finds leases that outlive their leader's term.
     Handover,
-    /// A node is cut off, and later gets the replies that were in flight. Finds leaders that trust outdated replies.
+    /// A node is cut off, and later gets the replies that were in flight.
+    ///
+    /// Finds leaders that trust outdated replies.
     LateReplies,
-    /// Two nodes compete for a third node's vote, and one link is slow. Finds nodes that accept an old term's vote.
+    /// Two nodes compete for a third node's vote, and one link is slow.
+    ///
+    /// Finds nodes that accept an old term's vote.
     SlowLink,
-    /// Two nodes start elections at about the same time, while a third node keeps restarting. Finds unsaved votes.
+    /// Two nodes start elections at about the same time, while a third node keeps restarting.
+    ///
+    /// Finds unsaved votes.
     RestartedVoter,
-    /// A minority is cut off, and gets reads while the majority writes. Finds reads that don't consult a majority.
+    /// A minority is cut off, and gets reads while the majority writes.
+    ///
+    /// Finds reads that don't consult a majority.
     StaleLeader,
-    /// A node's acknowledgements are delayed, so the leader sends it a snapshot that it doesn't need. Finds nodes that
-    /// install the snapshot and discard the log entries that follow it.
+    /// A node's acknowledgements are delayed, so the leader sends it a snapshot that it doesn't need.
+    ///
+    /// Finds nodes that install the snapshot and discard the log entries that follow it.
     NeedlessSnapshot,
-    /// A leader is re-elected while its old requests are still in flight, and is then cut off. Finds leaders that
-    /// confirm a read with outdated replies, such as replies to requests from an earlier term.
+    /// A leader is re-elected while its old requests are still in flight, and is then cut off.
+    ///
+    /// Finds leaders that confirm a read with outdated replies, such as replies to requests from an earlier term.
     Reelection,
-    /// A delayed request arrives long after its own retry. Finds deduplication that forgets old requests.
+    /// A delayed request arrives long after its own retry.
+    ///
+    /// Finds deduplication that forgets old requests.
     LateDuplicate,
-    /// All nodes restart during a burst of writes. Finds updates that should be atomic but are saved in two steps.
+    /// All nodes restart during a burst of writes.
+    ///
+    /// Finds updates that should be atomic but are saved in two steps.
     InterruptedSaves,
-    /// Messages are slow, so that an election causes more downtime than `--max-downtime` allows. Finds needless
-    /// elections, even in servers with short election timeouts.
+    /// Messages are slow, so that an election causes more downtime than `--max-downtime` allows.
+    ///
+    /// Finds needless elections, even in servers with short election timeouts.
     SlowElection,
-    /// A node that has missed writes is reachable for a moment, and then takes over. Finds leaders that count a
-    /// returning node as up to date too early.
+    /// A node that has missed writes is reachable for a moment, and then takes over.
+    ///
+    /// Finds leaders that count a returning node as up to date too early.
     BriefRejoin,
 }
 
