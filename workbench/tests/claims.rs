@@ -130,7 +130,7 @@ fn a_sweep_finds_a_conflict_and_it_shrinks() {
     let (program, options) = (Program::of::<Issuer<CLAIMS_EARLY>>(), KILLS.parse().unwrap());
     let mut outcomes = (1..=30).map(|seed| judge_seed(&program, &options, seed));
     let failed = outcomes.find(|outcome| !outcome.is_valid()).unwrap();
-    assert_eq!(failed.failure.as_deref(), Some("conflicting-claims"));
+    assert_eq!(failed.deciding_finding(), Some("conflicting-claims"));
     let shrunk = shrink(Effort::Full, &program, &options, failed.seed, |_| true).unwrap();
     assert_eq!(shrunk.failure, FailureKind::Found(Finding::CONFLICTING_CLAIMS));
     assert_eq!(shrunk.case.size(), "1 operation, 1 node and 1 kill");

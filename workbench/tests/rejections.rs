@@ -188,7 +188,7 @@ fn an_unreadable_reply_is_reported_even_in_a_valid_run() {
         summary.contains("expected unit") && summary.contains("Everything looks good"),
         "{summary}"
     );
-    assert_eq!(judge_seed(&program, &options(), 1).findings, ["unreadable-replies"]);
+    assert_eq!(judge_seed(&program, &options(), 1).finding_names(), ["unreadable-replies"]);
 }
 
 #[test]
@@ -202,7 +202,8 @@ fn a_serde_error_that_the_server_ignores_reaches_the_summary_and_the_sweep() {
     ] {
         let summary = on_one_line(&run(&program).printed());
         assert!(summary.contains(&format!("Rejected n0 could not {what}")), "{summary}");
-        let findings = judge_seed(&program, &options(), 1).findings;
+        let outcome = judge_seed(&program, &options(), 1);
+        let findings = outcome.finding_names();
         assert!(findings.contains(&"serde-errors".to_owned()), "{what}: {findings:?}");
     }
 }

@@ -70,8 +70,7 @@ impl FirstFailure {
     /// probably hang too. And a server that misses a checkpoint is unfinished, so it breaks unrelated rules. But if
     /// nodes contradict each other, a broken rule is the likely cause.
     pub(super) fn suggests_broken_rule(&self) -> bool {
-        let has_conflict =
-            self.outcome.failure.as_deref() == Some(Finding::CONFLICTING_CLAIMS.name());
+        let has_conflict = self.outcome.is_decided_by(Finding::CONFLICTING_CLAIMS);
         !self.outcome.is_endless && (self.missed.is_none() || has_conflict)
     }
 
@@ -82,8 +81,8 @@ impl FirstFailure {
             return rest.to_owned();
         }
         // The book lists failures under these names. A headline without details already has the name.
-        let name = outcome.failure.as_ref().filter(|_| outcome.details().is_some());
-        name.map(|name| format!("Finding: {name}\n")).unwrap_or_default()
+        let failure = outcome.failure.as_ref().filter(|_| outcome.details().is_some());
+        failure.map(|failure| format!("Finding: {}\n", failure.name())).unwrap_or_default()
     }
 }
 

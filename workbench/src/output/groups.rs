@@ -3,17 +3,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use clap::ValueEnum;
-use world::checker::Finding;
+use world::checker::{Finding, KnownFinding};
 use world::record::history::with_reason;
-use world::text::{counted, joined, plural};
-use world::workload::WorkloadKind;
+use world::text::{counted, joined};
 
+use super::labels::{Mark, SeedFailure};
 use super::panics::FatalException;
-use super::seed_outcome::{
-    CLOSED_CLIENT, DIRECTED_RACE, FEW_OPERATIONS, OVERLOAD, PANICS, SERDE_ERRORS, SeedOutcome,
-    UNCONFIRMED, UNMEASURED_KEY_SHARE, UNREADABLE_REPLIES, UNTRIED_RESTARTS, VACUOUS_SCENARIO,
-};
+use super::seed_outcome::SeedOutcome;
 use super::sweep_numbers::is_rarely_served;
 use super::tolerated::consequence;
 
@@ -22,9 +18,9 @@ const WARNINGS: [Finding; 6] = [
     Finding::MALFORMED_REPLIES,
     Finding::INVALID_OUTPUT,
     Finding::UNEXPECTED_REPLIES,
-    Finding(PANICS),
-    Finding(UNREADABLE_REPLIES),
-    Finding(SERDE_ERRORS),
+    Finding::PANICS,
+    Finding::UNREADABLE_REPLIES,
+    Finding::SERDE_ERRORS,
 ];
 
 /// The runs of a sweep, in groups.
@@ -37,6 +33,10 @@ pub struct RunGroups {
     passed: BTreeMap<String, PassedRuns>,
     /// The runs with each warning, keyed by the finding's name.
     warned: BTreeMap<String, FailedRuns>,
+    /// How many valid runs have the mark [`Mark::FewOperations`].
+    few_operations: u64,
+    /// How many valid runs have the mark [`Mark::UnmeasuredKeyShare`].
+    unmeasured_key_shares: u64,
     /// Whether any valid run had a kill that could have revealed lost state.
     has_tried_restarts: bool,
     /// Whether partitions could explain all the runs that failed with missing values. `None` if no run failed that way.
@@ -95,41 +95,39 @@ impl RunGroups {
 
     /// Counts a run's warnings. Failed operations are not a warning, because they are normal under faults.
     fn warn(&mut self, outcome: &SeedOutcome) {
-        let is_warning = |name: &&String| match outcome.is_valid() {
+        let is_warning = |name: &&str| match outcome.is_valid() {
             true => *name != Finding::FAILURES.name(),
-            false if outcome.failure.as_ref() == Some(name) => false,
+            false if outcome.deciding_finding() == Some(name) => false,
             false => WARNINGS.iter().any(|warning| warning.name() == *name),
         };
-        for name in outcome.findings.iter().filter(is_warning) {
+        for name in outcome.finding_names().into_iter().filter(is_warning) {
             let first = || FailedRuns {
                 with: describe_by_name(name),
                 runs: 0,
                 first: outcome.seed,
                 details: consequence(name).map(str::to_owned),
             };
-            self.warned.entry(name.clone()).or_insert_with(first).runs += 1;
+            self.warned.entry(name.to_owned()).or_insert_with(first).runs += 1;
         }
         self.has_tried_restarts |= outcome.is_valid()
             && outcome.kills > 0
-            && !outcome.findings.iter().any(|name| name == UNTRIED_RESTARTS);
+            && !outcome.has_finding(Finding::UNTRIED_RESTARTS);
     }
 
     /// The runs with each warning, largest group first. Omits the `untried-restarts` warning if at least one valid run
     /// did test a restart, and `rarely-served` if enough other runs were served.
     pub(crate) fn warned(&self) -> Vec<&FailedRuns> {
         let valid: u64 = self.passed.values().map(|group| group.runs).sum();
-        let count = |mark| self.warned.get(mark).map_or(0, |group| group.runs);
-        let large = valid.saturating_sub(count(FEW_OPERATIONS));
+        let large = valid.saturating_sub(self.few_operations);
         let warned = self.warned.iter().filter(|(name, group)| match name.as_str() {
-            DIRECTED_RACE | FEW_OPERATIONS | UNMEASURED_KEY_SHARE | VACUOUS_SCENARIO => false,
             // Faults can leave a correct server too few successes in some runs, while the others measure its hottest key.
             name if name == Finding::UNTESTED.name() => {
-                group.runs > count(UNMEASURED_KEY_SHARE) || 2 * group.runs > valid
+                group.runs > self.unmeasured_key_shares || 2 * group.runs > valid
             }
             name if name == Finding::VACUOUS.name() => {
                 group.runs == valid && self.failed.is_empty()
             }
-            UNTRIED_RESTARTS => !self.has_tried_restarts,
+            name if name == Finding::UNTRIED_RESTARTS.name() => !self.has_tried_restarts,
             name if name == Finding::RARELY_SERVED.name() => is_rarely_served(group.runs, large),
             _ => true,
         });
@@ -139,9 +137,7 @@ impl RunGroups {
     }
 
     fn fail(&mut self, outcome: &SeedOutcome) {
-        let kind =
-            outcome.failure.as_ref().or(outcome.findings.first().filter(|_| outcome.is_measured()));
-        let with = kind.map_or_else(|| "no verdict".to_owned(), |kind| describe(kind));
+        let with = describe_failure(outcome).to_owned();
         // Crashes with different exceptions are different bugs, so each exception gets its own group.
         let exception = outcome.error.as_deref().and_then(FatalException::in_error);
         let key = (with.clone(), exception.as_ref().map(FatalException::signature));
@@ -165,6 +161,9 @@ impl RunGroups {
     }
 
     fn pass(&mut self, outcome: &SeedOutcome) {
+        self.few_operations += u64::from(outcome.has_mark(Mark::FewOperations));
+        self.unmeasured_key_shares += u64::from(outcome.has_mark(Mark::UnmeasuredKeyShare));
+
         let mut shapes: Vec<&str> =
             outcome.partitions.iter().map(|partition| partition.shape.name()).collect();
         shapes.sort();
@@ -263,52 +262,32 @@ impl PassedRuns {
     }
 }
 
+/// Describes why a run is not valid, to complete the phrase "runs with …".
+fn describe_failure(outcome: &SeedOutcome) -> &str {
+    match (&outcome.failure, outcome.finding_names().first()) {
+        (Some(SeedFailure::Found(finding)), _) => describe(finding),
+        (Some(SeedFailure::NodeFailed), _) => "a failed node",
+        (Some(SeedFailure::Storm), _) => "a storm of messages",
+        (Some(SeedFailure::Overload), _) => "too much load to be judged",
+        (Some(SeedFailure::Unconfirmed), _) => "a failure that did not recur alone",
+        (None, Some(finding)) if outcome.is_measured() => describe(finding),
+        (None, _) => "no verdict",
+    }
+}
+
 /// Like [`describe`], but appends the finding's name if the description doesn't contain it.
 fn describe_by_name(finding: &str) -> String {
     let description = describe(finding);
     if description.contains(&finding.replace('-', " ")) || description.contains(finding) {
-        description
+        description.to_owned()
     } else {
         format!("{description} ({finding})")
     }
 }
 
-/// Describes a finding or another failure, to complete the phrase "runs with …".
-fn describe(failure: &str) -> String {
-    let mut own = WorkloadKind::value_variants().iter().flat_map(|kind| kind.findings_in_words());
-    if let Some((_, description)) = own.find(|(name, _)| *name == failure) {
-        return (*description).to_owned();
-    }
-    let description = match failure {
-        "lost" => "lost values",
-        "checker-panic" => "a panic in the workload's checker",
-        "unfinished-search" => "an unfinished search for a linearization",
-        "incomplete" => "incomplete values",
-        "never-ok" => "an operation that never succeeded",
-        "downtime" => "downtime that a minority caused",
-        "disk-overhead" => "a disk that is too large",
-        "writes-on-read" => "reads that write to disk",
-        "no-progress" => "a majority that did not serve requests in time",
-        "not-serving" => "nodes that did not serve clients at the end",
-        "rarely-served" => "too few answered requests",
-        "overloaded" => "queues that did not drain",
-        "untested" => "a check that had nothing to judge",
-        "vacuous" => "nothing for the checker to judge",
-        "failures" => "too many failed operations",
-        "a node failed" => "a failed node",
-        "invalid-output" => "invalid output",
-        CLOSED_CLIENT => "a reply to a closed client",
-        PANICS => "panics or uncaught exceptions",
-        SERDE_ERRORS => "values that a node could not serialise or load",
-        UNREADABLE_REPLIES => "replies that a node could not deserialise",
-        UNCONFIRMED => "a failure that did not recur alone",
-        OVERLOAD => "too much load to be judged",
-        // Keep the names that the Elle checker gives to anomalies, such as G1b, unchanged.
-        other if other.starts_with(char::is_uppercase) || other.contains("PL-") => other,
-        other if other.ends_with('s') => return other.replace('-', " "),
-        other => return plural(&other.replace('-', " ")),
-    };
-    description.to_owned()
+/// Describes a finding, to complete the phrase "runs with …". An unknown finding is described by its name.
+fn describe(finding: &str) -> &str {
+    KnownFinding::named(finding).map_or(finding, |known| known.description)
 }
 
 #[cfg(test)]
@@ -319,12 +298,12 @@ mod tests {
     fn an_unmeasured_key_share_is_a_warning_only_if_most_runs_have_it() {
         let mut groups = RunGroups::default();
         let mut warnings_after = |findings: &[&str]| {
-            let findings = findings.iter().map(ToString::to_string).collect();
+            let findings = findings.iter().map(|name| (*name).to_owned().into()).collect();
             let verdict = Some(world::checker::Verdict::Valid);
             groups.add(&SeedOutcome { verdict, findings, ..SeedOutcome::default() });
             groups.warned().len()
         };
-        assert_eq!(warnings_after(&["untested", UNMEASURED_KEY_SHARE]), 1);
+        assert_eq!(warnings_after(&["untested", "unmeasured-key-share"]), 1);
         for _ in 0..5 {
             assert_eq!(warnings_after(&[]), 0);
         }

@@ -9,6 +9,8 @@ use world::network::partition::PartitionShape;
 use world::text::{counted, escape_control};
 use world::time::Time;
 
+use super::labels::{Label, Mark, SeedFailure};
+
 /// How the run of one seed ended: a line of `runs.jsonl`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct SeedOutcome {
@@ -29,12 +31,12 @@ pub struct SeedOutcome {
     /// The kind of failure, such as the name of a finding. `None` if the run is valid, or if the failure can't be
     /// classified, for example because the run stalled.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub failure: Option<String>,
+    pub failure: Option<SeedFailure>,
     /// Each target (such as a limit on messages) that the run missed, with the measured value.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missed: Vec<String>,
-    /// The names of the run's findings.
-    pub findings: Vec<String>,
+    /// The run's findings, and its marks.
+    pub findings: Vec<Label>,
     /// How many operations were invoked.
     pub operations: usize,
     /// How many operations succeeded.
@@ -73,42 +75,6 @@ pub struct SeedOutcome {
     pub slept: Duration,
 }
 
-/// The value of [`SeedOutcome::failure`] when the machine was too overloaded to judge a run of real processes.
-pub(crate) const OVERLOAD: &str = "overload";
-
-/// The value of [`SeedOutcome::failure`] when real processes failed beside other runs, but not alone.
-pub(crate) const UNCONFIRMED: &str = "unconfirmed";
-
-/// The finding for a valid run that didn't really test restarts: none of its kills could have revealed lost state.
-pub(crate) const UNTRIED_RESTARTS: &str = "untried-restarts";
-
-/// Marks a run that is `untested` because too few operations succeeded for `--max-key-share`. It is counted, but not shown.
-pub(crate) const UNMEASURED_KEY_SHARE: &str = "unmeasured-key-share";
-
-/// The finding for a valid run that is too small to show how often the cluster serves. It is counted, but not shown.
-pub(crate) const FEW_OPERATIONS: &str = "few-operations";
-
-/// The finding for a valid run of a directed race. It is counted, but not shown.
-pub(crate) const DIRECTED_RACE: &str = "directed-race";
-
-/// The extra finding for a vacuous run of a scenario, which may test as little as its author likes. It isn't shown.
-pub(crate) const VACUOUS_SCENARIO: &str = "vacuous-scenario";
-
-/// Marks an unknown run whose faults or requests happened to leave nothing to judge. It is counted, but doesn't fail.
-pub(crate) const NOTHING_TO_JUDGE: &str = "nothing-to-judge";
-
-/// The finding for a run with a panic or an uncaught exception in a node's log.
-pub(crate) const PANICS: &str = "panics";
-
-/// The finding for a run in which a node could not deserialise the reply to an RPC.
-pub(crate) const UNREADABLE_REPLIES: &str = "unreadable-replies";
-
-/// The finding of a run in which serde failed on a message, a claim or the value on a disk.
-pub(crate) const SERDE_ERRORS: &str = "serde-errors";
-
-/// The finding for a valid run in which a node replied to a client that Maelstrom would have closed.
-pub(crate) const CLOSED_CLIENT: &str = "closed-client";
-
 /// A partition, and how many values it affected.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PartitionOutcome {
@@ -127,10 +93,37 @@ pub struct PartitionOutcome {
 }
 
 impl SeedOutcome {
+    /// The names of the run's findings, without its marks.
+    pub fn finding_names(&self) -> Vec<&str> {
+        let findings = self.findings.iter().filter(|label| matches!(label, Label::Finding(_)));
+        findings.map(Label::name).collect()
+    }
+
+    /// Whether the run has this finding.
+    pub fn has_finding(&self, finding: Finding) -> bool {
+        self.findings.iter().any(|label| label.name() == finding.name())
+    }
+
+    pub(crate) fn has_mark(&self, mark: Mark) -> bool {
+        self.findings.contains(&Label::Mark(mark))
+    }
+
+    /// The name of the finding that makes the run invalid, if it is.
+    pub fn deciding_finding(&self) -> Option<&str> {
+        match &self.failure {
+            Some(SeedFailure::Found(name)) => Some(name),
+            _ => None,
+        }
+    }
+
+    /// Whether this finding makes the run invalid.
+    pub fn is_decided_by(&self, finding: Finding) -> bool {
+        self.deciding_finding() == Some(finding.name())
+    }
+
     /// The messages per operation, for a sweep's statistics. Minutes of retries for a few operations would distort them.
     pub(crate) fn typical_msgs_per_op(&self) -> Option<f64> {
-        let is_race = self.findings.iter().any(|name| name == DIRECTED_RACE);
-        (self.is_measured() && !is_race).then_some(self.msgs_per_op)
+        (self.is_measured() && !self.has_mark(Mark::DirectedRace)).then_some(self.msgs_per_op)
     }
 
     /// Whether the run is valid.
@@ -150,7 +143,7 @@ impl SeedOutcome {
 
     /// Whether the run failed. A run on an overloaded machine doesn't count.
     pub(crate) fn has_failed(&self) -> bool {
-        self.counts_against() && self.failure.as_deref() != Some(OVERLOAD)
+        self.counts_against() && self.failure != Some(SeedFailure::Overload)
     }
 
     /// Whether the run keeps its sweep from passing.
@@ -159,7 +152,7 @@ impl SeedOutcome {
     }
 
     pub(crate) fn had_nothing_to_judge(&self) -> bool {
-        self.findings.iter().any(|name| name == NOTHING_TO_JUDGE)
+        self.has_mark(Mark::NothingToJudge)
     }
 
     /// Whether the run stalled or exceeded a limit on resources. Unlike a storm, such a run is too expensive to repeat.
@@ -191,13 +184,13 @@ impl SeedOutcome {
 
     /// The reason why this failing run can't be shrunk, or `None` if it can.
     pub(crate) fn why_not_shrinkable(&self) -> Option<&'static str> {
-        match (self.verdict, self.failure.as_deref()) {
+        match (self.verdict, &self.failure) {
             _ if self.is_runaway() => {
                 Some("each attempt to shrink this run would take too much time or memory")
             }
             (Some(Verdict::Unknown), _) => Some("a run whose verdict is unknown can't be shrunk"),
             (_, None) => Some("the run ended for a reason that says nothing about the nodes"),
-            (_, Some(failure)) if failure == Finding::MISSED_TARGETS.name() => {
+            _ if self.is_decided_by(Finding::MISSED_TARGETS) => {
                 Some("targets apply to a whole run, so a run that misses one is not shrunk")
             }
             _ => None,
@@ -225,7 +218,7 @@ impl SeedOutcome {
 
         // Failed operations are normal under faults, so don't mention them if the run has a violation.
         let is_reason = |name: &&str| *name != Finding::FAILURES.name() || !self.has_violation();
-        let findings = self.findings.iter().map(String::as_str).filter(is_reason);
+        let findings = self.findings.iter().map(Label::name).filter(is_reason);
         findings.collect::<Vec<_>>().join(", ")
     }
 
@@ -235,9 +228,8 @@ impl SeedOutcome {
         if let Some(error) = &self.error {
             return error.lines().next().map(|line| escape_control(line).into_owned());
         }
-        let is_lost = self.failure.as_deref() == Some(Finding::LOST.name());
         match (self.lost, &self.missed[..]) {
-            _ if self.has_violation() && !is_lost => None,
+            _ if self.has_violation() && !self.is_decided_by(Finding::LOST) => None,
             (0, []) => None,
             (0, missed) => Some(missed.join(", ")),
             (lost, _) => Some(format!("{lost} of {} lost", counted(self.values, "value"))),
@@ -247,9 +239,7 @@ impl SeedOutcome {
     /// Whether the run failed for a reason other than missed targets or failed operations.
     pub(crate) fn has_violation(&self) -> bool {
         let others = [Finding::MISSED_TARGETS, Finding::NEVER_OK, Finding::FAILURES];
-        self.failure
-            .as_ref()
-            .is_some_and(|failure| others.iter().all(|other| other.name() != failure))
+        self.failure.is_some() && !others.into_iter().any(|other| self.is_decided_by(other))
     }
 }
 
@@ -260,8 +250,8 @@ mod tests {
     fn failed(verdict: Verdict, findings: &[&str]) -> SeedOutcome {
         SeedOutcome {
             verdict: Some(verdict),
-            failure: (verdict == Verdict::Invalid).then(|| findings[0].to_owned()),
-            findings: findings.iter().map(|name| (*name).to_owned()).collect(),
+            failure: (verdict == Verdict::Invalid).then(|| findings[0].to_owned().into()),
+            findings: findings.iter().map(|name| (*name).to_owned().into()).collect(),
             missed: vec!["server-msgs-per-op 9, at most 3".into()],
             ..SeedOutcome::default()
         }

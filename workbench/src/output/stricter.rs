@@ -1,12 +1,12 @@
 //! Says where the workbench is stricter than Maelstrom, for someone whose node passed there and fails here.
 //!
 //! Every command gets its *notes* on a failure from this module. A note is about the run's race, or about its finding.
-//! Maelstrom has no races, and the list below has the findings that it shares with us. So a new race or finding gets its
-//! note without any change here.
+//! Maelstrom has no races, and the table of findings says which ones it shares with us. So a new race or finding gets
+//! its note without any change here.
 
 use std::collections::BTreeMap;
 
-use world::checker::Finding;
+use world::checker::{CheckedBy, Finding, KnownFinding};
 use world::record::history::History;
 use world::workload::{Results, WorkloadKind, WorkloadOptions};
 
@@ -18,20 +18,6 @@ use crate::options::{NamedRace, Options};
 /// The findings that can make a verdict unknown, although Maelstrom would call the run valid.
 const LITTLE_EVIDENCE: [Finding; 3] =
     [Finding::UNTESTED, Finding::RARELY_SERVED, Finding::MISSED_TARGETS];
-
-/// The findings that fail a run without any flag of ours.
-const STRICT_BY_DEFAULT: [Finding; 10] = [
-    Finding::INCOMPLETE,
-    Finding::MALFORMED_REPLIES,
-    Finding::MISSING_KEYS,
-    Finding::NOT_SERVING,
-    Finding::ODD_READS,
-    Finding::UNTESTED,
-    Finding("altered-reply"),
-    Finding("false-errors"),
-    Finding("unexplained-reads"),
-    Finding("unwritten-value"),
-];
 
 pub(crate) type NotesBySeed = BTreeMap<u64, Vec<String>>;
 
@@ -92,7 +78,7 @@ impl FailedRun<'_> {
 
     fn not_checked(&self, finding: &str) -> String {
         let mut note = format!("The finding `{finding}` is not checked by Maelstrom.");
-        if self.is_strict && STRICT_BY_DEFAULT.iter().any(|strict| strict.name() == finding) {
+        if self.is_strict && checked_by(finding) == CheckedBy::Strict {
             note += " For Maelstrom's verdict, pass only its flags and --strict=false.";
         }
         note
@@ -131,8 +117,8 @@ pub(crate) fn notes_on_seed(options: &Options, outcome: &SeedOutcome) -> Vec<Str
         is_strict: options.strict,
         workload: options.built_in_workload(),
         workload_options: &options.workload_options,
-        failure: outcome.failure.as_deref().filter(|_| outcome.is_measured()),
-        findings: outcome.findings.iter().map(String::as_str).collect(),
+        failure: outcome.deciding_finding(),
+        findings: outcome.finding_names(),
     };
     run.notes()
 }
@@ -148,22 +134,15 @@ pub(crate) fn race_note(race: NamedRace) -> String {
 
 /// Whether Maelstrom 0.2.4 has a check that objects to a run with this finding.
 fn is_checked_by_maelstrom(finding: &str, workload: WorkloadKind) -> bool {
-    match finding {
-        "never-ok" | "wrong-echoes" | "duplicated-ids" | "lost" | "wrong-sums" => true,
-        "not-linearizable" | "undecided" => true,
-
-        // Logs.
-        "inconsistent-offsets" | "duplicate" | "unseen" | "never-sent" => true,
-        "poll-skip" | "int-poll-skip" => true,
-        "nonmonotonic-poll" | "int-nonmonotonic-poll" | "nonmonotonic-send" => true,
-        "lost-write" => workload == WorkloadKind::Kafka,
-
-        // Transactions.
-        "internal" | "future-read" | "lost-update" | "dirty-update" => true,
-        "duplicate-elements" | "incompatible-order" | "cyclic-versions" => true,
-        "contradiction" | "empty-transaction-graph" | "cycle-search-timeout" => true,
-        other => other.starts_with('G') || other.ends_with("-cycle-exists"),
+    match checked_by(finding) {
+        CheckedBy::Maelstrom => true,
+        CheckedBy::MaelstromInLogs => workload == WorkloadKind::Kafka,
+        CheckedBy::Strict | CheckedBy::Workbench => false,
     }
+}
+
+fn checked_by(finding: &str) -> CheckedBy {
+    KnownFinding::named(finding).map_or(CheckedBy::Workbench, |known| known.checked_by)
 }
 
 #[cfg(test)]
@@ -171,13 +150,14 @@ mod tests {
     use world::checker::Verdict;
 
     use super::*;
+    use crate::output::labels::{Label, SeedFailure};
 
     fn notes(flags: &str, seed: u64, findings: &[&str]) -> String {
         let outcome = SeedOutcome {
             seed,
             verdict: Some(Verdict::Invalid),
-            failure: Some(findings[0].to_owned()),
-            findings: findings.iter().map(|name| (*name).to_owned()).collect(),
+            failure: Some(SeedFailure::from(findings[0].to_owned())),
+            findings: findings.iter().map(|name| Label::from((*name).to_owned())).collect(),
             ..SeedOutcome::default()
         };
         notes_on_seed(&flags.parse().unwrap(), &outcome).join(" ")

@@ -81,8 +81,8 @@ impl Tally {
         self.endless += u64::from(outcome.is_endless);
         self.has_runaway |= outcome.is_runaway();
         *self.verdicts.entry(outcome.verdict).or_default() += 1;
-        for finding in &outcome.findings {
-            *self.findings.entry(finding.clone()).or_default() += 1;
+        for label in &outcome.findings {
+            *self.findings.entry(label.name().to_owned()).or_default() += 1;
         }
         self.has_heals |= outcome.partitions.len() + outcome.kills + outcome.pauses > 0;
         self.lost += outcome.lost as u64;

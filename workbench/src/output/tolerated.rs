@@ -8,7 +8,6 @@ use world::record::history::History;
 use world::record::outages::outages;
 
 use super::run_info::RunInfo;
-use super::seed_outcome::CLOSED_CLIENT;
 use crate::options::Options;
 
 const AFTER_CLOSED_CLIENT: &str =
@@ -20,7 +19,7 @@ pub(super) const AFTER_INVALID_OUTPUT: &str = "Maelstrom stops reading a node's 
 /// What Maelstrom does about a finding that is only a warning here.
 pub(crate) fn consequence(finding: &str) -> Option<&'static str> {
     match finding {
-        CLOSED_CLIENT => Some(AFTER_CLOSED_CLIENT),
+        _ if finding == Finding::CLOSED_CLIENT.name() => Some(AFTER_CLOSED_CLIENT),
         _ if finding == Finding::INVALID_OUTPUT.name() => Some(AFTER_INVALID_OUTPUT),
         _ => None,
     }

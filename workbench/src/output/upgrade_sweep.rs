@@ -85,7 +85,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join(RUNS), line).unwrap();
         let store = Store::folder(folder.path());
-        let findings = read_outcomes(&store).unwrap().next().unwrap().unwrap().findings;
+        let outcome = read_outcomes(&store).unwrap().next().unwrap().unwrap();
+        let findings = outcome.finding_names();
         assert_eq!(findings, ["invalid-output", "unexpected-replies", "failures"]);
         let sweep = sweep(&store).unwrap();
         assert_eq!(

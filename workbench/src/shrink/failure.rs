@@ -7,6 +7,7 @@ use world::error::Error;
 use world::workload::Results;
 
 use super::case::Case;
+use crate::output::labels::SeedFailure;
 
 /// How a run failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,12 +76,18 @@ impl Case {
     }
 }
 
+impl From<FailureKind> for SeedFailure {
+    fn from(kind: FailureKind) -> SeedFailure {
+        match kind {
+            FailureKind::Found(finding) => SeedFailure::Found(finding.name().to_owned()),
+            FailureKind::NodeFailed => SeedFailure::NodeFailed,
+            FailureKind::Storm => SeedFailure::Storm,
+        }
+    }
+}
+
 impl fmt::Display for FailureKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            FailureKind::Found(finding) => f.write_str(finding.0),
-            FailureKind::NodeFailed => f.write_str("a node failed"),
-            FailureKind::Storm => f.write_str("a storm of messages"),
-        }
+        f.write_str(SeedFailure::from(*self).name())
     }
 }

@@ -234,7 +234,7 @@ fn availability(run: &SeedOutcome) -> Option<f64> {
 }
 
 fn is_rarely_served(run: &SeedOutcome) -> bool {
-    run.findings.iter().any(|name| name == Finding::RARELY_SERVED.name())
+    run.has_finding(Finding::RARELY_SERVED)
 }
 
 fn two_decimals(number: f64) -> String {

@@ -32,13 +32,10 @@ use world::workload::set::{Outcome, ValuesResults};
 
 pub(crate) use self::nodes::Nodes;
 use crate::options::Options;
+use crate::output::labels::{Label, Mark, SeedFailure};
 use crate::output::run_info::RunInfo;
+use crate::output::seed_outcome::PartitionOutcome;
 pub use crate::output::seed_outcome::SeedOutcome;
-use crate::output::seed_outcome::{
-    CLOSED_CLIENT, DIRECTED_RACE, FEW_OPERATIONS, NOTHING_TO_JUDGE, OVERLOAD, PANICS,
-    PartitionOutcome, SERDE_ERRORS, UNCONFIRMED, UNMEASURED_KEY_SHARE, UNREADABLE_REPLIES,
-    UNTRIED_RESTARTS, VACUOUS_SCENARIO,
-};
 use crate::output::tolerated::avoidable_reply;
 use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::run::{FinishedRun, KeptJournal, check, untried_restarts};
@@ -48,11 +45,12 @@ use crate::simulation::distortion::check_distortion;
 impl SeedOutcome {
     /// Adds the findings that only the nodes' logs show.
     fn with_logged(mut self, logged: &BTreeSet<LoggedProblem>) -> SeedOutcome {
-        self.findings.extend(logged.iter().map(|problem| match problem {
-            LoggedProblem::Panic(_) => PANICS.to_owned(),
-            LoggedProblem::UnreadableReply => UNREADABLE_REPLIES.to_owned(),
-            _ => SERDE_ERRORS.to_owned(),
-        }));
+        let findings = logged.iter().map(|problem| match problem {
+            LoggedProblem::Panic(_) => Finding::PANICS,
+            LoggedProblem::UnreadableReply => Finding::UNREADABLE_REPLIES,
+            LoggedProblem::SerdeError => Finding::SERDE_ERRORS,
+        });
+        self.findings.extend(findings.map(Label::from));
         self.findings.dedup();
         self
     }
@@ -73,12 +71,12 @@ impl SeedOutcome {
             Ok(results) => SeedOutcome::of(seed, &run.options, &run.recording, results),
             Err(error) if run.is_unconfirmed => SeedOutcome {
                 verdict: Some(Verdict::Unknown),
-                failure: Some(UNCONFIRMED.into()),
+                failure: Some(SeedFailure::Unconfirmed),
                 ..SeedOutcome::without_verdict(seed, error)
             },
             Err(error) if run.is_spoiled => SeedOutcome {
                 verdict: Some(Verdict::Unknown),
-                failure: Some(OVERLOAD.into()),
+                failure: Some(SeedFailure::Overload),
                 ..SeedOutcome::without_verdict(seed, error)
             },
             Err(error) => SeedOutcome::without_verdict(seed, error),
@@ -92,12 +90,12 @@ impl SeedOutcome {
 
         let mut findings = findings_for_sweep(options, results);
         if kills > 0 && has_untried_restarts(seed, options, recording, results) {
-            findings.push(UNTRIED_RESTARTS);
+            findings.push(Finding::UNTRIED_RESTARTS.into());
         }
         if results.verdict == Verdict::Valid
             && avoidable_reply(options, &recording.history).is_some()
         {
-            findings.push(CLOSED_CLIENT);
+            findings.push(Finding::CLOSED_CLIENT.into());
         }
 
         let values = results.workload.values();
@@ -116,9 +114,9 @@ impl SeedOutcome {
             error: None,
             incident: None,
             is_endless: false,
-            failure: FailureKind::of(results).map(|failure| failure.to_string()),
+            failure: FailureKind::of(results).map(SeedFailure::from),
             missed: missed.map(Target::in_words).collect(),
-            findings: findings.into_iter().map(str::to_owned).collect(),
+            findings,
             operations: results.net.operations,
             ok: results.stats.total.ok,
             values: recording.propagation.values(),
@@ -147,37 +145,38 @@ impl SeedOutcome {
             error: Some(error.to_string()),
             incident: error.incident(),
             is_endless: error.is_endless(),
-            failure: FailureKind::of_error(error).map(|failure| failure.to_string()),
+            failure: FailureKind::of_error(error).map(SeedFailure::from),
             ..SeedOutcome::default()
         }
     }
 }
 
-/// The names of a run's findings, plus the marks that tell a sweep how to count the run.
-fn findings_for_sweep(options: &Options, results: &Results) -> Vec<&'static str> {
+/// A run's findings, plus the marks that tell a sweep how to count the run.
+fn findings_for_sweep(options: &Options, results: &Results) -> Vec<Label> {
     let is_valid = results.verdict == Verdict::Valid;
-    let mut findings: Vec<_> = results.findings().into_iter().map(|finding| finding.0).collect();
+    let mut findings = results.findings();
+    let mut marks = vec![];
 
     // A small race doesn't have the challenge's load and faults, so it can't show how often the cluster serves.
     if results.has_few_operations() || (options.is_small_race() && is_valid) {
-        findings.retain(|name| *name != Finding::RARELY_SERVED.name());
-        findings.push(FEW_OPERATIONS);
+        findings.retain(|finding| *finding != Finding::RARELY_SERVED);
+        marks.push(Mark::FewOperations);
     }
     if options.is_directed_race() && is_valid {
-        findings.push(DIRECTED_RACE);
+        marks.push(Mark::DirectedRace);
     }
-    if options.scenario.is_some() && findings.contains(&Finding::VACUOUS.name()) {
-        findings.push(VACUOUS_SCENARIO);
+    if options.scenario.is_some() && findings.contains(&Finding::VACUOUS) {
+        marks.push(Mark::VacuousScenario);
     }
     if options.scenario.is_none() && results.had_nothing_to_judge() {
-        findings.push(NOTHING_TO_JUDGE);
+        marks.push(Mark::NothingToJudge);
     }
     let has_key_share = results.targets.iter().any(|target| target.name == HOT_KEY);
-    let is_untested = is_valid && findings.contains(&Finding::UNTESTED.name());
+    let is_untested = is_valid && findings.contains(&Finding::UNTESTED);
     if is_untested && options.added().max_key_share.is_some() && !has_key_share {
-        findings.push(UNMEASURED_KEY_SHARE);
+        marks.push(Mark::UnmeasuredKeyShare);
     }
-    findings
+    findings.into_iter().map(Label::from).chain(marks.into_iter().map(Label::Mark)).collect()
 }
 
 /// Counts the outages of this `kind`. The destruction of a removed node is not a fault.

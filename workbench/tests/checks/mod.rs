@@ -4,6 +4,7 @@ mod any_numbers;
 mod counter;
 mod examples;
 mod explanations;
+mod findings;
 mod history_files;
 mod kafka;
 mod lin_kv;

@@ -265,14 +265,14 @@ fn a_saved_scenario_gets_the_verdict_of_its_run() {
 fn refusals_do_not_pass_the_liveness_check() {
     let busy_after_start =
         options("--nodes w02003,n1,n2 --time-limit 3 --liveness 2 --must-serve none");
-    assert_eq!(judge(&busy_after_start, 1).findings[0], Finding::NO_PROGRESS.name());
+    assert_eq!(judge(&busy_after_start, 1).finding_names()[0], Finding::NO_PROGRESS.name());
 }
 
 #[test]
 fn refusals_do_not_end_a_downtime() {
     let flags = "--time-limit 1 --liveness 2 --max-downtime 1000 --must-serve none";
     let run = |name| judge(&options(&format!("--nodes {name},n1,n2 {flags}")), 1);
-    assert_eq!(run("w03003").findings, [Finding::DOWNTIME.name()]);
+    assert_eq!(run("w03003").finding_names(), [Finding::DOWNTIME.name()]);
     assert!(run("h03003").is_valid());
 }
 

@@ -105,7 +105,7 @@ fn a_late_reply_gets_a_warning_unless_a_pause_may_have_caused_it() {
         let outcome =
             judge_seed(&Program::of::<Log<LATE_AT_THE_END>>(), &scenario_options(scenario), 1);
         assert!(outcome.is_valid(), "{outcome:?}");
-        outcome.findings.iter().any(|finding| finding == "closed-client")
+        outcome.finding_names().contains(&"closed-client")
     };
     let scenario = TWO_CONSUMERS.replace("max-failures = 0", "");
     assert!(has_warning(&scenario));

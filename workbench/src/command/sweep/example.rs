@@ -301,8 +301,7 @@ impl<'a> SweepExample<'a> {
     /// The finding of the smallest run, if the original run doesn't have it. See [`Shrunk::failure`].
     fn other_finding(&self, shrunk: &Shrunk) -> Option<Finding> {
         let FailureKind::Found(finding) = shrunk.failure else { return None };
-        let original = &self.failure.as_ref()?.findings;
-        let is_other = !original.iter().any(|name| name == finding.name());
+        let is_other = !self.failure.as_ref()?.has_finding(finding);
         (is_other && !shrunk.failure.is_statistical()).then_some(finding)
     }
 

@@ -210,7 +210,7 @@ fn each_named_race_finds_its_bug() {
         let mut seeds =
             WATCHED.filter(|seed| options.for_seed(*seed).introduction().contains(race));
         let fails =
-            |seed| judge_seed(&wrong.program, &options, seed).failure.as_deref() == Some(finding);
+            |seed| judge_seed(&wrong.program, &options, seed).deciding_finding() == Some(finding);
         assert!(seeds.any(fails), "{bug}");
     }
 }
@@ -246,7 +246,7 @@ fn a_new_leader_finishes_an_inherited_change_without_any_writes() {
     let options = Options::of_scenario(file).unwrap();
     let stalls = |program: Program| {
         let failure = |seed| judge_seed(&program, &options, seed).failure;
-        (1..=20).filter_map(failure).any(|failure| failure == "stalled-reconfiguration")
+        (1..=20).filter_map(failure).any(|failure| failure.name() == "stalled-reconfiguration")
     };
     assert!(!stalls(server("joint consensus in plain Raft").program));
     assert!(stalls(raft(&[SingleServerChanges, ChangesBeforeOwnEntry], &[])));

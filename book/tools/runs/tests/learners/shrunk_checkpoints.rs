@@ -72,7 +72,7 @@ impl Miss {
         for design in other_designs(challenge) {
             // Another design may need a peer, or more time for its first election, to answer the few requests that remain.
             let run = judge_seed(&design.program, &smallest, seed);
-            if !run.is_valid() && run.failure.as_deref() != Some(Finding::NEVER_OK.name()) {
+            if !run.is_valid() && !run.is_decided_by(Finding::NEVER_OK) {
                 surprises.push(format!("{}: {}", design.does, run.reason()));
             }
         }

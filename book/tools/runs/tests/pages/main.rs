@@ -18,7 +18,6 @@ mod debugging;
 mod electives;
 mod epidemics;
 mod exercises;
-mod findings;
 mod glossary;
 mod heartbeats;
 mod lab;

@@ -48,6 +48,16 @@ impl Finding {
     pub const INVALID_OUTPUT: Finding = Finding("invalid-output");
     /// Replies that match no request. Late replies don't count.
     pub const UNEXPECTED_REPLIES: Finding = Finding("unexpected-replies");
+    /// In a valid run, a node replied to a client that Maelstrom would have closed.
+    pub const CLOSED_CLIENT: Finding = Finding("closed-client");
+    /// A node's log has a panic or an uncaught exception.
+    pub const PANICS: Finding = Finding("panics");
+    /// A node could not deserialise the reply to an RPC.
+    pub const UNREADABLE_REPLIES: Finding = Finding("unreadable-replies");
+    /// A node could not convert a message, a claim or the value on its disk to or from JSON.
+    pub const SERDE_ERRORS: Finding = Finding("serde-errors");
+    /// A valid run didn't really test restarts: none of its kills could have revealed lost state.
+    pub const UNTRIED_RESTARTS: Finding = Finding("untried-restarts");
 
     /// The finding's name in `results.json`.
     pub fn name(self) -> &'static str {

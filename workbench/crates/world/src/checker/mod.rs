@@ -3,6 +3,7 @@
 pub mod availability;
 pub mod exceptions;
 mod finding;
+mod finding_table;
 pub mod linearizability;
 pub mod net;
 mod quantiles;
@@ -14,6 +15,7 @@ mod verdict;
 pub use availability::{Availability, AvailabilityResults};
 pub use exceptions::Exception;
 pub use finding::Finding;
+pub use finding_table::{CheckedBy, FINDINGS, KnownFinding};
 pub use net::NetResults;
 pub(crate) use quantiles::quantiles;
 pub use quantiles::{QUANTILE_POINTS, Quantiles, at_points, quantile};

@@ -153,12 +153,6 @@ pub trait Workload: Sync {
         value.to_string()
     }
 
-    /// Maps the names of the checker's findings to readable phrases. For example, `("unseen", "unseen messages")` turns
-    /// "3 runs with unseen" into "3 runs with unseen messages". Omit a name if it already reads well in that sentence.
-    fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
-        &[]
-    }
-
     /// Parses a result of operation `f` from `history.json`. Returns `None` if the result is invalid.
     ///
     /// If the result is a set, it may end with values that no client sent. `never_broadcast` is how many there are.

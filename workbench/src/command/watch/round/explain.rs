@@ -150,7 +150,7 @@ impl<O: Observer> Round<'_, O> {
 
         // After Ctrl-C, a large run isn't executed again. It has the seed's kind of failure, but not its figures.
         let mut diagnosis = shrunk.diagnosis.take().unwrap_or_else(|| Diagnosis {
-            problem: failing.outcome.failure.clone().unwrap_or_default(),
+            problem: failing.outcome.failure.clone().map(String::from).unwrap_or_default(),
             ..Diagnosis::of_outcome(&failing.outcome)
         });
         shrunk.warnings.retain(|warning| !diagnosis.clues.contains(warning));

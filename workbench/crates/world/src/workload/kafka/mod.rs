@@ -69,15 +69,6 @@ impl Workload for Kafka {
         Some(explain::describe::offsets::read)
     }
 
-    fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
-        &[
-            ("duplicate", "duplicated messages"),
-            ("unseen", "unseen messages"),
-            ("stuck-consumer", "a stuck consumer"),
-            ("never-sent", "never-sent messages"),
-        ]
-    }
-
     fn has_spread(&self, history: &History) -> bool {
         let operations = LogHistory::read(history).operations;
         let mut origins = BTreeMap::new();

@@ -75,10 +75,6 @@ impl Workload for LinKvWorkload {
         Duration::from_secs(1).max(latency * 10)
     }
 
-    fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
-        &[("not-linearizable", "keys that are not linearizable"), ("undecided", "undecided keys")]
-    }
-
     fn correct_errors(&self, history: &History) -> BTreeSet<usize> {
         let keys = by_key(history);
         let judged = keys.values().flat_map(|operations| errors::judge(operations));

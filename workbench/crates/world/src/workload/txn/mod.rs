@@ -66,10 +66,6 @@ impl Workload for Transactional {
         body.get("txn").and_then(|transaction| JsonValue::read(transaction).ok())
     }
 
-    fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
-        &[("diverged", "diverged nodes")]
-    }
-
     fn may_elect_leader(&self) -> bool {
         true
     }

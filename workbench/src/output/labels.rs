@@ -1,0 +1,144 @@
+//! How a sweep classifies a run. Each value is stored in `runs.jsonl` as its name.
+//!
+//! A finding is kept as a `String`, because a stored sweep may have names that this program doesn't know.
+
+use serde::{Deserialize, Serialize};
+use world::checker::Finding;
+
+/// An entry in the list `findings` of a sweep's run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "String", into = "String")]
+pub enum Label {
+    /// The name of a finding.
+    Finding(String),
+    /// A mark.
+    Mark(Mark),
+}
+
+/// Tells a sweep how to count a run. A mark is no problem of the run, so it never becomes a warning.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Mark {
+    /// A valid run of a directed race.
+    DirectedRace,
+    /// The run is too small to show how often the cluster serves.
+    FewOperations,
+    /// An unknown run whose faults or requests happened to leave nothing to judge. It doesn't fail its sweep.
+    NothingToJudge,
+    /// The run is `untested` because too few operations succeeded for `--max-key-share`.
+    UnmeasuredKeyShare,
+    /// A vacuous run of a scenario, which may test as little as its author likes.
+    VacuousScenario,
+}
+
+/// The way in which a sweep's run has failed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "String", into = "String")]
+pub enum SeedFailure {
+    /// The name of the finding that makes the run invalid.
+    Found(String),
+    /// A node ended the run.
+    NodeFailed,
+    /// The nodes flooded the network with messages.
+    Storm,
+    /// The machine was too overloaded to judge a run of real processes.
+    Overload,
+    /// Real processes failed beside other runs, but not alone.
+    Unconfirmed,
+}
+
+impl Label {
+    /// The stored name.
+    pub fn name(&self) -> &str {
+        match self {
+            Label::Finding(name) => name,
+            Label::Mark(mark) => mark.name(),
+        }
+    }
+}
+
+impl Mark {
+    const ALL: [Mark; 5] = [
+        Mark::DirectedRace,
+        Mark::FewOperations,
+        Mark::NothingToJudge,
+        Mark::UnmeasuredKeyShare,
+        Mark::VacuousScenario,
+    ];
+
+    /// The stored name.
+    pub fn name(self) -> &'static str {
+        match self {
+            Mark::DirectedRace => "directed-race",
+            Mark::FewOperations => "few-operations",
+            Mark::NothingToJudge => "nothing-to-judge",
+            Mark::UnmeasuredKeyShare => "unmeasured-key-share",
+            Mark::VacuousScenario => "vacuous-scenario",
+        }
+    }
+}
+
+impl SeedFailure {
+    const WITHOUT_FINDING: [SeedFailure; 4] = [
+        SeedFailure::NodeFailed,
+        SeedFailure::Storm,
+        SeedFailure::Overload,
+        SeedFailure::Unconfirmed,
+    ];
+
+    /// The stored name.
+    pub fn name(&self) -> &str {
+        match self {
+            SeedFailure::Found(name) => name,
+            SeedFailure::NodeFailed => "a node failed",
+            SeedFailure::Storm => "a storm of messages",
+            SeedFailure::Overload => "overload",
+            SeedFailure::Unconfirmed => "unconfirmed",
+        }
+    }
+}
+
+impl From<Finding> for Label {
+    fn from(finding: Finding) -> Label {
+        Label::Finding(finding.name().to_owned())
+    }
+}
+
+impl From<String> for Label {
+    fn from(name: String) -> Label {
+        let mark = Mark::ALL.into_iter().find(|mark| mark.name() == name);
+        mark.map_or(Label::Finding(name), Label::Mark)
+    }
+}
+
+impl From<Label> for String {
+    fn from(label: Label) -> String {
+        label.name().to_owned()
+    }
+}
+
+impl From<String> for SeedFailure {
+    fn from(name: String) -> SeedFailure {
+        let other = SeedFailure::WITHOUT_FINDING.into_iter().find(|other| other.name() == name);
+        other.unwrap_or(SeedFailure::Found(name))
+    }
+}
+
+impl From<SeedFailure> for String {
+    fn from(failure: SeedFailure) -> String {
+        failure.name().to_owned()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stored_names_are_classified_and_written_back_unchanged() {
+        let stored = r#"[["few-operations","a-new-finding"],["overload","overloaded"]]"#;
+        let read: (Vec<Label>, Vec<SeedFailure>) = serde_json::from_str(stored).unwrap();
+        assert_eq!(read.0, [Label::Mark(Mark::FewOperations), Finding("a-new-finding").into()]);
+        assert_eq!(read.1, [SeedFailure::Overload, SeedFailure::Found("overloaded".to_owned())]);
+        assert_eq!(serde_json::to_string(&read).unwrap(), stored);
+    }
+}
