@@ -204,6 +204,6 @@ fn a_serde_error_that_the_server_ignores_reaches_the_summary_and_the_sweep() {
         assert!(summary.contains(&format!("Rejected n0 could not {what}")), "{summary}");
         let outcome = judge_seed(&program, &options(), 1);
         let findings = outcome.finding_names();
-        assert!(findings.contains(&"serde-errors".to_owned()), "{what}: {findings:?}");
+        assert!(findings.contains(&"serde-errors"), "{what}: {findings:?}");
     }
 }

@@ -1,6 +1,5 @@
 //! Runs an experiment, and collects everything that the lab's web page shows about the run.
 
-use std::any::Any;
 use std::collections::BTreeMap;
 
 use runner::cluster::tasks::Program;
@@ -13,7 +12,7 @@ use world::random;
 use world::record::history::{Event, Kind};
 use world::text::{joined, listed, truncate};
 use world::time::Time;
-use world::workload::explanation::{Explanation, Paragraph};
+use world::workload::explanation::{Explained, Explanation, Paragraph};
 
 use super::conflict::ConflictWords;
 use super::experiment::{Experiment, Prepared};

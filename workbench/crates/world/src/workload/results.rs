@@ -39,6 +39,7 @@ use crate::record::journal::TrafficByKind;
 use crate::record::outages::outages;
 use crate::record::serving::{has_judged_probes, journal_before_probes, without_probes};
 use crate::record::steady_state::Measurement;
+use crate::workload::explanation::Explained;
 
 /// The record of a run, as input for the checks.
 #[derive(Debug, Clone, Copy)]

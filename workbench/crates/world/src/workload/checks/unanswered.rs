@@ -14,7 +14,7 @@ use crate::names::NodeNames;
 use crate::record::classification::{Purpose, operations_for};
 use crate::record::history::{Failure, History, Process};
 use crate::workload::Results;
-use crate::workload::explanation::{Explained, Reason};
+use crate::workload::explanation::Explained;
 
 /// The findings which say that no node returned an acknowledged value.
 const NEVER_RETURNED: [Finding; 2] = [Finding::LOST, Finding("unseen")];
