@@ -48,6 +48,9 @@ fn a_node_that_exits_ends_the_run() {
         let finished = ended_by("exits", &[when]).fails(255, words);
         assert_quotes_the_last_lines(&finished);
         assert!(!finished.stderr.contains("closed its stdout"), "{}", finished.stderr);
+        let incident = &finished.json("run.json")["incident"];
+        assert!(incident["kind"] == "exit" && incident["node"].is_string(), "{incident}");
+        assert_eq!(incident["at"].is_number(), when == "echo", "{incident}");
         assert!(when != "echo" || files::check_journal(&finished).len() > 8);
     }
 }
