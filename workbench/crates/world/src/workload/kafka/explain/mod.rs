@@ -27,7 +27,7 @@ use crate::time::Time;
 use crate::workload::causes::duplicated_cas::{self, DuplicatedCas};
 use crate::workload::causes::service_requests::ServiceRequest;
 use crate::workload::explanation::{
-    Explained, Explanation, MAX_EXPLAINED, Reason, not_shown, one_of_each_first,
+    Explained, Explanation, MAX_EXPLAINED, not_shown, one_of_each_first,
 };
 
 const MAX_SKIPPED: usize = 3;
