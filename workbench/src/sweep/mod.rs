@@ -173,7 +173,7 @@ fn findings_for_sweep(options: &Options, results: &Results) -> Vec<Label> {
     }
     let has_key_share = results.targets.iter().any(|target| target.name == HOT_KEY);
     let is_untested = is_valid && findings.contains(&Finding::UNTESTED);
-    if is_untested && options.added().max_key_share.is_some() && !has_key_share {
+    if is_untested && options.checks.max_key_share.is_some() && !has_key_share {
         marks.push(Mark::UnmeasuredKeyShare);
     }
     findings.into_iter().map(Label::from).chain(marks.into_iter().map(Label::Mark)).collect()
