@@ -3,6 +3,7 @@
 pub mod availability;
 pub mod exceptions;
 mod finding;
+mod finding_table;
 mod flags;
 pub mod linearizability;
 pub mod net;
@@ -15,6 +16,7 @@ mod verdict;
 pub use availability::{Availability, AvailabilityResults};
 pub use exceptions::Exception;
 pub use finding::Finding;
+pub use finding_table::{CheckedBy, FINDINGS, KnownFinding};
 pub use flags::{CheckFlags, PROBE_INTERVAL};
 pub use net::NetResults;
 pub(crate) use quantiles::quantiles;

@@ -17,7 +17,7 @@ use super::checks::unanswered::FailureReasons;
 use super::checks::untested::Untested;
 use super::checks::{self, Check, Priority, bytes, costs, excuses};
 use super::explanation::clock_notes::mention_clocks;
-use super::explanation::{Reason, one_of_each_first};
+use super::explanation::{Explained, one_of_each_first};
 use super::set::{ValueOperation, ValuesResults};
 use super::{AnyWorkload, Explanation, Tile, WorkloadOptions};
 use crate::checker::{
@@ -535,7 +535,8 @@ impl Results {
         explanation.reasons.extend(self.explain_missed_targets(nodes, history, journal)?);
         explanation.reasons.extend(further);
 
-        explanation.reasons = one_of_each_first(explanation.reasons, |reason| reason.noun());
+        explanation.reasons =
+            one_of_each_first(explanation.reasons, |explained| explained.reason.noun());
         Ok(explanation)
     }
 
@@ -545,22 +546,22 @@ impl Results {
         nodes: &NodeNames,
         history: &History,
         mut journal: impl BufRead + Seek,
-    ) -> io::Result<Vec<Box<dyn Reason>>> {
-        let mut reasons: Vec<Box<dyn Reason>> = vec![];
+    ) -> io::Result<Vec<Explained>> {
+        let mut reasons = vec![];
         if self.missed_target(targets::HOT_KEY).is_some()
             && let Some(hottest) = history.measured::<HottestKey>()
         {
-            reasons.push(Box::new(hottest.clone()));
+            reasons.push(hottest.clone().into());
         }
         if let Some(target) = self.missed_target(targets::BYTES) {
             journal.rewind()?;
-            reasons.push(Box::new(bytes::explain(target, nodes, &mut journal)?));
+            reasons.push(bytes::explain(target, nodes, &mut journal)?.into());
         }
         if let Some(target) = self.missed_target(targets::MESSAGES) {
             journal.rewind()?;
             let costs =
                 costs::explain(target, &self.net, history, &*self.workload, nodes, &mut journal)?;
-            reasons.push(Box::new(costs));
+            reasons.push(costs.into());
         }
         Ok(reasons)
     }
