@@ -12,7 +12,8 @@ use workbench::shrink::{Case, Effort, FailureKind, MAX_RUNS, Shrunk, shrink, sto
 use workbench::simulation::judge_run;
 use world::checker::{Finding, Verdict};
 use world::error::Error;
-use world::plan::scenario::{Action, ScenarioFile, Step};
+use world::plan::scenario::ScenarioFile;
+use world::plan::step::{Action, Step};
 
 fn shrunk(flags: &str, seed: u64) -> Result<Shrunk, Error> {
     shrink(
@@ -57,8 +58,8 @@ fn a_lossy_network_shrinks_to_the_messages_that_matter() {
                  --latency 80 --latency-dist exponential --strict";
     let seed = failing(flags)[0];
     let Shrunk { case, .. } = shrunk(flags, seed).unwrap();
-    assert_eq!((case.options.loss, case.options.duplicate), (0.0, 0.0));
-    assert!(case.options.latency.is_zero(), "{}", case.size());
+    assert_eq!((case.options.network.loss, case.options.network.duplicate), (0.0, 0.0));
+    assert!(case.options.network.latency.is_zero(), "{}", case.size());
     assert_eq!(case.size(), "1 operation, 2 nodes and 1 message fault");
 }
 

@@ -1,6 +1,5 @@
 //! Runs an experiment, and collects everything that the lab's web page shows about the run.
 
-use std::any::Any;
 use std::collections::BTreeMap;
 
 use runner::cluster::tasks::Program;
@@ -13,13 +12,12 @@ use world::random;
 use world::record::history::{Event, Kind};
 use world::text::{joined, listed, truncate};
 use world::time::Time;
-use world::workload::explanation::{Explanation, Paragraph};
+use world::workload::explanation::{Explained, Explanation, Paragraph};
 
 use super::conflict::ConflictWords;
 use super::experiment::{Experiment, Prepared};
 use super::limits::MAX_MESSAGES;
 use super::promise::promise;
-use crate::custom::registry::workload_of;
 use crate::options::Options;
 use crate::output::run_info::RunInfo;
 use crate::report::message_window::{MessageWindow, Window};
@@ -113,7 +111,7 @@ impl LabRun {
         window.held = held;
         let (mut verdict, mut why) = (verdict(run), why(run, &explanation));
         // Use the first explanation as the headline, because the checker's headline only counts violations.
-        if run.results.as_ref().is_some_and(|all| all.workload.verdict() == Verdict::Invalid)
+        if run.results.as_ref().is_some_and(|all| all.guarantee_verdict() == Verdict::Invalid)
             && let Some(first) = why.first_mut()
             && let Some(violation) = first.violation.take()
         {
@@ -126,7 +124,7 @@ impl LabRun {
             trace: RawValue::from_string(trace(&window)).map_err(|error| failed(error.into()))?,
             nth: positions(run, &window)?,
             promise: promise(&options, run),
-            operations: options.workload().operations(),
+            operations: options.workload.operations(),
             examples: examples(&options),
             end: end.seconds(),
             caveats: caveats.iter().map(ToString::to_string).collect(),
@@ -146,7 +144,7 @@ fn protocol_violations_in_words(run: &FinishedRun) -> Vec<String> {
 fn examples(options: &Options) -> BTreeMap<&'static str, Option<Json>> {
     const SAMPLES: usize = 100;
     let mut examples = BTreeMap::new();
-    if options.built_in_workload().is_none() {
+    if options.workload.is_custom() {
         let (mut session, rng) = (options.session(), &mut random::generator(1, "examples"));
         for request in (0..SAMPLES).map(|_| session.next(Time::ZERO, rng)) {
             examples.entry(request.f).or_insert(request.value);
@@ -188,22 +186,19 @@ fn missing_values(run: &FinishedRun) -> Option<String> {
 
 fn why(run: &FinishedRun, explanation: &Explanation) -> Vec<LabReason> {
     let paragraphs = explanation.paragraphs(&run.info.partitions).take(EXPLAINED);
-    let reason = |(reason, paragraph): (&dyn Any, Paragraph)| {
-        let statement = paragraph.statement().map(str::to_owned);
-        let Paragraph { heading, lines, grid, value, .. } = paragraph;
-        let (violation, lines) = match reason.downcast_ref().map(ConflictWords::of) {
+    let reason = |(explained, paragraph): (&Explained, Paragraph)| {
+        let Paragraph { heading, statement, lines, grid, value, .. } = paragraph;
+        let (violation, lines) = match explained.reason_as().map(ConflictWords::of) {
             Some(conflict) => (Some(conflict.headline), conflict.lines),
             None => (statement, lines),
         };
         LabReason { heading, violation, lines, grid: grid.map(|grid| grid.to_string()), value }
     };
-    let reasons = explanation.reasons.iter().map(|reason| &**reason as &dyn Any);
-    reasons.zip(paragraphs).map(reason).collect()
+    explanation.reasons.iter().zip(paragraphs).map(reason).collect()
 }
 
 fn replies(run: &FinishedRun) -> Vec<LabReply> {
     let RunInfo { workload, nodes, .. } = &run.info;
-    let workload = workload_of(run.history.judgement(), workload);
     let words = |event: &Event| truncate(&workload.value_in_words(&event.value), MAX_CHARS);
     let replies = run.history.pairs().map(|(operation, invoked, completed)| {
         let asked = match words(invoked) {

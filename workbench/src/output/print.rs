@@ -4,7 +4,6 @@ use std::path::Path;
 
 use anstyle::Style;
 use world::error::Error;
-use world::record::history::History;
 use world::text::wrap;
 use world::workload::{Explanation, Results};
 
@@ -17,7 +16,6 @@ use crate::output::stricter::notes_on_run;
 pub(crate) fn render_summary(
     info: &RunInfo,
     results: &Results,
-    history: &History,
     rows: &str,
     explanation: &Explanation,
     store: &Path,
@@ -33,7 +31,7 @@ pub(crate) fn render_summary(
     let caveats: String = caveats.collect();
     let heading = if caveats.is_empty() { "" } else { "\nThis run may mislead\n" };
     let explanation = explanation.in_words(&info.partitions);
-    let notes = notes_on_run(info, Some(results), history);
+    let notes = notes_on_run(info, Some(results));
     let notes: String = notes.iter().map(|note| format!("\n{}", wrap("", "", note))).collect();
     let verdict = results.verdict.last_line();
     format!(

@@ -2,20 +2,21 @@
 
 use serde::{Deserialize, Serialize};
 use workbench_make::Invocation;
-use world::checker::{Availability, Targets, Verdict};
-use world::error::Error;
+use world::checker::{Availability, CheckFlags, Targets, Verdict};
+use world::error::{Error, Incident};
 use world::names::NodeNames;
 use world::record::history::History;
 use world::record::invalid_output::InvalidOutput;
 use world::record::journal::TrafficByKind;
-use world::record::outages::{Outage, OutageKind, outages};
+use world::record::outages::{Outage, outages};
 use world::record::partitions::PartitionRecord;
 use world::record::recording::Recording;
 use world::time::Time;
-use world::workload::{Input, Results, WorkloadKind, WorkloadOptions};
+use world::workload::{AnyWorkload, Input, Results, WorkloadOptions};
 
+use super::format::WithFormat;
 use super::panics::panics_in_activity;
-use super::{custom_name, upgrade};
+use super::{stored_workload, upgrade};
 use crate::options::{JudgedAs, NamedRace, Options};
 use crate::store::{RUN, Store};
 
@@ -23,8 +24,9 @@ use crate::store::{RUN, Store};
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct RunInfo {
-    /// The built-in workload, or a placeholder if the run used a custom workload.
-    pub workload: WorkloadKind,
+    /// The workload.
+    #[serde(flatten, with = "stored_workload")]
+    pub workload: AnyWorkload,
     /// A one-line description of the run.
     pub introduction: String,
     /// The command that reproduces the run.
@@ -43,11 +45,17 @@ pub struct RunInfo {
     /// The run's targets, such as limits on messages and latency.
     #[serde(default)]
     pub targets: Targets,
+    /// The flags of the optional checks.
+    #[serde(default)]
+    pub checks: CheckFlags,
     /// The flags that only some workloads take.
     #[serde(default)]
     pub workload_options: WorkloadOptions,
     /// How the run ended.
     pub outcome: RunOutcome,
+    /// What the nodes did, if they have ended the run without a verdict.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub incident: Option<Incident>,
     /// Warnings that the verdict may be misleading. Each is a sentence or two.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub caveats: Vec<String>,
@@ -95,7 +103,7 @@ impl RunInfo {
         options: &Options,
         seed: u64,
         recording: &Recording,
-        outcome: RunOutcome,
+        ending: Result<Verdict, &Error>,
     ) -> RunInfo {
         RunInfo {
             workload: options.workload,
@@ -107,8 +115,10 @@ impl RunInfo {
             strict: options.strict,
             needs_evidence: options.strict,
             targets: options.targets,
+            checks: options.checks,
             workload_options: options.workload_options.clone(),
-            outcome,
+            outcome: RunOutcome::of(ending),
+            incident: ending.err().and_then(Error::incident),
             caveats: vec![],
             panics: panics_in_activity(
                 recording.history.activity().unwrap_or_default(),
@@ -116,7 +126,7 @@ impl RunInfo {
             ),
             partitions: recording.partition_records(),
             outages: outages(&recording.history),
-            end: recording.history.events().last().map_or(Time::ZERO, |event| event.time),
+            end: recording.history.last_time(),
             traffic: recording.traffic,
             invalid_output: recording.invalid_output.clone(),
             unexpected_replies: recording.unexpected_replies.clone(),
@@ -127,13 +137,12 @@ impl RunInfo {
 
     /// Reads a stored run's `run.json`. Fails if it is unreadable or malformed.
     pub fn read(store: &Store) -> Result<RunInfo, Error> {
-        let parsed = custom_name::read(upgrade::run(store)?);
-        parsed.map(|(info, _)| info).map_err(|error| store.unreadable(RUN, error))
+        serde_json::from_value(upgrade::run(store)?).map_err(|error| store.unreadable(RUN, error))
     }
 
-    /// Writes `run.json`. `custom` is the workload's name, unless it is built in.
-    pub(crate) fn write(&self, custom: Option<&str>, store: &Store) -> Result<(), Error> {
-        custom_name::write(store, RUN, self, custom)
+    /// Writes `run.json`.
+    pub(crate) fn write(&self, store: &Store) -> Result<(), Error> {
+        store.write_pretty(RUN, &WithFormat::new(self))
     }
 
     /// Checks the run's history by the rules that apply to this run.
@@ -153,7 +162,7 @@ impl RunInfo {
 
     /// The kills of a node, in order. The first kill ends the node's incarnation 0, the second ends incarnation 1, etc.
     pub(crate) fn kills(&self, node: usize) -> impl DoubleEndedIterator<Item = &Outage> {
-        let kills = self.outages.iter().filter(|outage| outage.kind == OutageKind::Killed);
+        let kills = self.outages.iter().filter(|outage| outage.kind.loses_memory());
         kills.filter(move |kill| kill.node == self.nodes[node])
     }
 
@@ -170,7 +179,17 @@ impl RunInfo {
             strict: self.strict,
             needs_evidence: self.needs_evidence,
             targets: self.targets,
+            checks: self.checks,
             options: &self.workload_options,
+        }
+    }
+}
+
+impl RunOutcome {
+    pub(crate) fn of(ending: Result<Verdict, &Error>) -> RunOutcome {
+        match ending {
+            Ok(verdict) => verdict.into(),
+            Err(error) => RunOutcome::NoVerdict(error.to_string()),
         }
     }
 }

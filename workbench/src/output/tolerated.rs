@@ -8,7 +8,6 @@ use world::record::history::History;
 use world::record::outages::outages;
 
 use super::run_info::RunInfo;
-use super::seed_outcome::CLOSED_CLIENT;
 use crate::options::Options;
 
 const AFTER_CLOSED_CLIENT: &str =
@@ -20,7 +19,7 @@ const AFTER_INVALID_OUTPUT: &str = "Maelstrom stops reading a node's output afte
 /// What Maelstrom does about a finding that is only a warning here.
 pub(crate) fn consequence(finding: &str) -> Option<&'static str> {
     match finding {
-        CLOSED_CLIENT => Some(AFTER_CLOSED_CLIENT),
+        _ if finding == Finding::CLOSED_CLIENT.name() => Some(AFTER_CLOSED_CLIENT),
         _ if finding == Finding::INVALID_OUTPUT.name() => Some(AFTER_INVALID_OUTPUT),
         _ => None,
     }
@@ -49,12 +48,12 @@ pub(crate) fn avoidable_reply<'a>(
     options: &Options,
     history: &'a History,
 ) -> Option<&'a ReplyToClosedClient> {
-    options.built_in_workload()?;
+    options.workload.built_in()?;
     let reply = history.reply_to_closed_client()?;
     let is_late = matches!(reply, ReplyToClosedClient::AfterTimeout { .. });
     let has_other_faults = !outages(history).is_empty()
-        || options.loss > 0.0
-        || options.latency_dist == Some(Distribution::Spiky)
-        || options.added().capacity.is_some();
+        || options.network.loss > 0.0
+        || options.network.latency_dist == Some(Distribution::Spiky)
+        || options.network.capacity.is_some();
     if is_late && has_other_faults { None } else { Some(reply) }
 }

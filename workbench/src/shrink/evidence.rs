@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use world::checker::Verdict;
 use world::compact::IndexMap;
 use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use world::record::journal::Fate;
@@ -10,7 +11,7 @@ use world::time::Time;
 
 use super::case::Case;
 use super::failure::FailureKind;
-use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::output::run_info::RunInfo;
 use crate::report::violation::is_in_focus;
 use crate::run::{FinishedRun, KeptJournal, check_scenario};
 use crate::shrink::search::invocations;
@@ -33,14 +34,14 @@ pub fn clues(run: &FinishedRun, count: usize) -> Vec<Clue> {
         );
     }
     let explanation = run.explain().unwrap_or_default();
-    let clues = explanation.reasons.iter().take(count).map(|reason| {
-        let focus = reason.focus().messages;
+    let clues = explanation.reasons.iter().take(count).map(|explained| {
+        let focus = explained.reason.focus().messages;
         let planned = run.history.pairs().filter(|(_, invoked, _)| !invoked.is_final);
         let named = planned.enumerate().filter(|(_, (operation, invoked, completed))| {
             is_in_focus(&focus, &run.info.nodes[operation.node], invoked, *completed)
         });
         let operations = named.map(|(position, _)| position).collect();
-        Clue { operations, at: reason.in_words(&run.info.partitions).at }
+        Clue { operations, at: explained.in_words(&run.info.partitions).at }
     });
     clues.collect()
 }
@@ -50,7 +51,7 @@ pub fn clues_in_history(case: &Case, failure: FailureKind, recording: &Recording
     const MAX_CLUES: usize = 30;
     let has_verdict = matches!(failure, FailureKind::Found(_));
     let run = FinishedRun {
-        info: RunInfo::new(&case.options, case.seed, recording, RunOutcome::Invalid),
+        info: RunInfo::new(&case.options, case.seed, recording, Ok(Verdict::Invalid)),
         history: Cow::Borrowed(&recording.history),
         results: has_verdict.then(|| check_scenario(recording, &case.options)),
         journal: KeptJournal::InMemory("".into()),
@@ -88,7 +89,7 @@ pub fn message_faults(run: &FinishedRun) -> MessageFaults {
     let faults = messages.into_iter().filter_map(|(_, is_duplicated, (src, dest), is_lost)| {
         let nth = sent.entry((src, dest)).or_default();
         *nth += u64::from(!is_duplicated);
-        let fault = MessageFault { is_lost, is_duplicated, latency: None };
+        let fault = MessageFault { is_lost, is_duplicated, ..MessageFault::default() };
         (is_lost || is_duplicated).then_some((MessagePlace { src, dest, nth: *nth }, fault))
     });
     faults.collect()

@@ -11,13 +11,14 @@ use std::time::Duration;
 use world::checker::Finding;
 use world::plan::generator::Assignment;
 use world::plan::node_faults::NodeFault;
-use world::plan::scenario::{Action, FaultKind, Step};
+use world::plan::step::{Action, Step, StepKind};
 use world::record::history::{History, Value};
 use world::record::liveness::probes;
 use world::record::membership::MembershipHistory;
 use world::record::outages::Verb;
-use world::record::serving::{MustServe, ServingRecord, without_probes};
-use world::record::steady_state::{DiskWrites, DowntimeWindow, Measurement};
+use world::record::serving::{MustServe, ServingRecord};
+use world::record::serving_probes::without_probes;
+use world::record::steady_state::{DiskWrites, DowntimeWindow};
 use world::time::Time;
 
 use super::case::Case;
@@ -52,15 +53,15 @@ impl Case {
         let mut case = self.clone();
         // Without faults, `--must-serve every-node` implies this limit, which must remain.
         if failure == FailureKind::Found(Finding::FAILURES)
-            && self.options.built_in_workload().is_some_and(|workload| !workload.may_elect_leader())
-            && ServingRecord::find(history).is_some_and(|(_, record)| {
+            && self.options.workload.built_in().is_some_and(|workload| !workload.may_elect_leader())
+            && history.measured::<ServingRecord>().is_some_and(|record| {
                 record.is_fault_free && record.must_serve == MustServe::EveryNode
             })
         {
             case.options.targets.max_failures = Some(0);
         }
         case.options
-            .added_mut()
+            .checks
             .must_serve
             .take_if(|_| failure != FailureKind::Found(Finding::NOT_SERVING));
         let (FailureKind::Found(finding), true) = (failure, failure.is_after_faults()) else {
@@ -68,11 +69,11 @@ impl Case {
             return as_steps.or((case.options != self.options).then_some(case));
         };
         // Set the kind of link failure explicitly, so that the scenario file records it.
-        case.options.added_mut().minority_links =
+        case.options.checks.minority_links =
             self.options.downtime_check(self.seed).map(|check| check.links());
         // The check for write-free reads reports `NO_PROGRESS` if no read succeeds. In that case, keep the check.
         let has_rejected_reads =
-            finding == Finding::NO_PROGRESS && DiskWrites::find(history).is_some();
+            finding == Finding::NO_PROGRESS && history.measured::<DiskWrites>().is_some();
         let kept = if has_rejected_reads { Finding::WRITES_ON_READ } else { finding };
         case.options.keep_steady_state_check(Some(kept));
         (case.options != self.options).then_some(case)
@@ -117,10 +118,10 @@ impl Case {
             .last()
             .map_or(start, |step| step.at + Duration::from_millis(1))
             .max(start + check.length());
-        let steps = self.scenario.steps.iter().cloned().chain(faults).chain(later);
         // The new steps make the scenario longer. End all earlier faults by `faults_end`, so they don't affect these
         // steps.
-        let mut case = self.retimed(|time| time.min(faults_end)).with_steps(steps.collect());
+        let earlier = self.retimed(|time| time.min(faults_end)).scenario.steps;
+        let mut case = self.with_steps(earlier.into_iter().chain(faults).chain(later)).renumbered();
         case.scenario.time_limit = Some(end);
         case.scenario.final_time.take_if(|time| *time <= end);
         case.options.remove_liveness_check();
@@ -129,8 +130,8 @@ impl Case {
 
     /// The partition that the downtime check made in `history`, and the heals before and after it.
     fn downtime_faults(&self, history: &History) -> Vec<Step> {
-        let (Some(check), Some((_, window))) =
-            (self.options.downtime_check(self.seed), DowntimeWindow::find(history))
+        let (Some(check), Some(window)) =
+            (self.options.downtime_check(self.seed), history.measured::<DowntimeWindow>())
         else {
             return vec![];
         };
@@ -149,7 +150,7 @@ impl Case {
     /// shrinking lengthened an outage, that server's requests would fail, which looks like the original bug.
     pub(super) fn max_outage(&self, failure: FailureKind) -> Option<Duration> {
         let applies = failure == FailureKind::Found(Finding::FAILURES)
-            && self.options.added().liveness.is_some();
+            && self.options.checks.liveness.is_some();
         applies.then(|| self.longest_outage())
     }
 
@@ -168,7 +169,7 @@ impl Case {
                 }
             }
         }
-        let end = self.options.added().liveness.map(|_| self.scenario.end());
+        let end = self.options.checks.liveness.map(|_| self.scenario.end());
         let unfinished =
             since.into_values().map(|start| end.map_or(Duration::MAX, |end| end.since(start)));
         unfinished.fold(longest, Duration::max)
@@ -177,7 +178,7 @@ impl Case {
     /// Whether the liveness check makes the only partitions. A correct server may then rely on getting no request while
     /// it is isolated. For example, the primary of an asynchronous backup would acknowledge a write that is then lost.
     pub(super) fn is_partitioned_only_by_checks(&self) -> bool {
-        self.options.added().liveness.is_some() && self.split_off(FaultKind::Partition).0.is_empty()
+        self.options.checks.liveness.is_some() && !self.scenario.has(StepKind::Partition)
     }
 
     /// Whether a request may go to a node that can't reach any other node.
@@ -185,10 +186,7 @@ impl Case {
         /// A partition that starts in the same tick of the timers as a request may drop that request's messages.
         const TICK: Duration = Duration::from_millis(1);
         let steps = &self.scenario.steps;
-        let changes: Vec<&Step> = steps
-            .iter()
-            .filter(|step| matches!(step.action, Action::Partition(_) | Action::Heal))
-            .collect();
+        let changes: Vec<&Step> = self.scenario.steps_of(StepKind::Partition).collect();
         steps.iter().any(|step| {
             let Action::Operation { assignment, .. } = step.action else { return false };
             let latest = changes.iter().rfind(|change| change.at < step.at + TICK);
@@ -203,7 +201,7 @@ impl Case {
 
     /// Whether the case has a downtime check, but too few nodes to cut off a minority.
     pub(super) fn is_missing_a_minority(&self) -> bool {
-        self.options.added().max_downtime.is_some() && self.options.nodes.count() < MIN_NODES
+        self.options.checks.max_downtime.is_some() && self.options.nodes.count() < MIN_NODES
     }
 
     /// Whether shrinking has changed the `original` case so much that even a correct server could fail the liveness
@@ -215,7 +213,7 @@ impl Case {
 
     fn has_latency_after_faults(&self) -> bool {
         let main_phase = self.scenario.end().since(Time::ZERO);
-        !self.options.latency.is_zero()
-            && self.options.latency_until.is_none_or(|until| until > main_phase)
+        !self.options.network.latency.is_zero()
+            && self.options.network.latency_until.is_none_or(|until| until > main_phase)
     }
 }

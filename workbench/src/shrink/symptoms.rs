@@ -6,7 +6,6 @@
 use std::collections::BTreeSet;
 
 use common::ErrorCode::{self, Abort, TemporarilyUnavailable, Timeout, TxnConflict};
-use runner::cluster::failure::has_ended;
 use runner::system::LoggedProblem;
 use world::checker::Finding;
 use world::error::Error;
@@ -14,7 +13,6 @@ use world::names::NodeNames;
 use world::record::history::{Failure, History};
 use world::record::queues::{Queues, Trend};
 use world::record::recording::Recording;
-use world::record::steady_state::Measurement;
 
 use super::failure::FailureKind;
 use super::violation;
@@ -56,10 +54,10 @@ impl Symptoms {
             unexpected_replies.iter().flat_map(|of| &of.first).map(|line| words(&line.reason)),
         );
         let mut is_unclear = invalid_output.iter().any(|of| of.count > of.first.len() as u64);
-        if let Some(error @ Error::Node { what, .. }) = error
-            && has_ended(what)
+        if let Some(Error::Node(failed)) = error
+            && failed.exit().is_some()
         {
-            let exception = FatalException::in_error(&error.to_string());
+            let exception = FatalException::in_error(&failed.to_string());
             // Without an exception, nothing says where a node exited. Its last line may be the same for every reason.
             is_unclear |= exception.is_none();
             // A program may raise all its fatal errors in one place, so their messages matter too.
@@ -84,8 +82,8 @@ impl Symptoms {
 }
 
 fn has_growing_queue(history: &History) -> bool {
-    Queues::find(history).is_some_and(|(_, Queues { capacity, queues, .. })| {
-        queues.iter().any(|queue| queue.trend(capacity) == Trend::Growing)
+    history.measured::<Queues>().is_some_and(|Queues { capacity, queues, .. }| {
+        queues.iter().any(|queue| queue.trend(*capacity) == Trend::Growing)
     })
 }
 

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use runner::cluster::failure;
+use runner::cluster::log_line;
 use runner::cluster::tasks::Program;
 use runner::system::{Use, is_intercepted};
 use workbench_make::latest_failure::{debugging_advice, debugging_advice_at};
+use world::error::{Incident, IncidentKind};
 use world::record::invalid_output::{InvalidLine, InvalidOutputOf};
 
 use super::caveat::Caveat;
@@ -99,26 +100,24 @@ pub(crate) fn unnoticed_mistakes(
     let mut locations = BTreeSet::new();
     let mut panics = panics.to_vec();
     panics.retain(|panic| {
-        locations.insert(failure::panicked(panic).map(|(_, location)| location.to_owned()))
+        locations.insert(log_line::panicked(panic).map(|(_, location)| location.to_owned()))
     });
     [invalid.to_string(), panic_entry(&panics), rejections.rows()]
 }
 
 /// If the run has stalled or run away, a line with the `make debug` that stops there. `command` reproduces the run.
 pub(crate) fn runaway_advice(outcome: &SeedOutcome, command: &str) -> String {
-    match &outcome.error {
-        Some(error) if outcome.is_runaway() => advice_for_stall(error, command),
-        _ => String::new(),
-    }
+    advice_for_incident(outcome.incident.as_ref(), command)
 }
 
-/// Like [`runaway_advice`], for the text of an `Error::Stalled`.
-pub(crate) fn advice_for_stall(error: &str, command: &str) -> String {
-    match failure::moment_of(error) {
-        Some((node, time)) => {
-            debugging_advice_at(command, &format!("{node}@{:.3}", time.seconds()))
+/// Like [`runaway_advice`], for the incident that has ended a single run.
+pub(crate) fn advice_for_incident(incident: Option<&Incident>, command: &str) -> String {
+    match incident {
+        Some(Incident { kind: IncidentKind::Runaway, node: Some(node), at: Some(at) }) => {
+            debugging_advice_at(command, &format!("{node}@{:.3}", at.seconds()))
         }
-        None => debugging_advice(command),
+        Some(Incident { kind: IncidentKind::Runaway, .. }) => debugging_advice(command),
+        _ => String::new(),
     }
 }
 
@@ -128,8 +127,8 @@ pub(crate) fn advice_for_stall(error: &str, command: &str) -> String {
 /// may use services, so this function returns `None` for it. `--max-service-bytes` allows services too.
 pub fn remark_on_service_call(options: &Options) -> Option<String> {
     let may_be_atomic_commit = options.targets.excuse_outages || options.scenario.is_some();
-    let is_about_consensus = options.added().churn || !may_be_atomic_commit;
-    let liveness = options.added().liveness.filter(|_| options.added().max_service_bytes.is_none());
+    let is_about_consensus = options.churn || !may_be_atomic_commit;
+    let liveness = options.checks.liveness.filter(|_| options.checks.max_service_bytes.is_none());
     liveness.filter(|_| is_about_consensus).map(|_| SERVICE.to_owned())
 }
 

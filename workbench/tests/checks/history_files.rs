@@ -4,15 +4,19 @@ use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
 use workbench::output::reread::read_history;
 use world::history_files::{write_json, write_text};
+use world::record::faults::{InjectedFault, MembershipEvent};
 use world::record::history::{Failure, History, Value};
+use world::record::measurements::{ClockReads, ServerBytes, SteadyStateStart};
+use world::record::outages::Verb;
+use world::time::Time;
 use world::workload::WorkloadKind;
 
 use crate::checks::examples;
-use crate::checks::run::{Run, nodes};
+use crate::checks::run::{Run, nodes, partition};
 
 fn text(history: &History) -> String {
     let mut out = vec![];
-    write_text(history, WorkloadKind::Broadcast, &mut out).unwrap();
+    write_text(history, WorkloadKind::Broadcast.into(), &mut out).unwrap();
     String::from_utf8(out).unwrap()
 }
 
@@ -80,11 +84,56 @@ fn a_history_is_read_back_as_it_was_written() {
     ];
     for run in runs {
         let written = json_text(&run.history);
-        let read = read_history(written.as_bytes(), &nodes(), WorkloadKind::Broadcast).unwrap();
+        let read =
+            read_history(written.as_bytes(), &nodes(), WorkloadKind::Broadcast.into()).unwrap();
         assert_eq!(json_text(&read), written);
         assert_eq!(text(&read), text(&run.history));
         assert_eq!(read.operations(), run.history.operations());
     }
+}
+
+#[test]
+fn faults_and_measurements_are_read_back_as_the_same_values() {
+    let names = |names: &[&str]| names.iter().map(|name| name.to_string()).collect::<Vec<_>>();
+    let hit = [("n1".to_owned(), None), ("n2".to_owned(), Some("tore a write".to_owned()))].into();
+    let at = Time::from_millis(1);
+    let mut history = History::new();
+    history.record(at, partition());
+    history.record(at, InjectedFault::Heal);
+    history.record(at, InjectedFault::Nodes { verb: Verb::Kill, targets: None, hit });
+    history.record(at, InjectedFault::Destruction { nodes: names(&["n2", "n10"]) });
+    history.record(at, InjectedFault::Clock { node: "n0".into(), offset: -1.5, drift: 0.0 });
+    history.record(
+        at,
+        InjectedFault::Hold { from: "n0".into(), to: "n1".into(), until: at, sent_before: None },
+    );
+    history.record(
+        at,
+        InjectedFault::Membership(MembershipEvent::Initial { members: names(&["n0"]) }),
+    );
+    history.record(at, SteadyStateStart);
+    history.record(at, ClockReads::Never);
+    history.record(at, ServerBytes { delivered: 328, max_per_op: 5000 });
+
+    let written = json_text(&history);
+    let read = read_history(written.as_bytes(), &nodes(), WorkloadKind::Broadcast.into()).unwrap();
+    assert_eq!(read, history);
+    let events = text(&history).replace(":nemesis\t:info\t", "").replace('\t', " ");
+    assert_eq!(
+        events.lines().skip(4).collect::<Vec<_>>(),
+        [
+            ":kill :all",
+            r#":kill {"n1" :killed, "n2" ["killed" "tore a write"]}"#,
+            r#":kill ["n2" "n10"]"#,
+            r#":kill {"n10" ["killed" "was destroyed"], "n2" ["killed" "was destroyed"]}"#,
+            r#":clock {"drift" 0.0, "node" :n0, "offset" -1.5}"#,
+            r#":hold {"from" :n0, "to" :n1, "until" 1000000}"#,
+            r#":membership {"event" :initial, "members" ["n0"]}"#,
+            ":steady-state nil",
+            r#":clock "never read""#,
+            r#":server-bytes {"delivered" 328, "max-per-op" 5000}"#,
+        ]
+    );
 }
 
 #[test]
@@ -94,10 +143,13 @@ fn malformed_histories_are_rejected() {
         r#""type":"invoke","process":0,"f":"dance","node":"n0""#,
         r#""type":"invoke","process":0,"f":"read","node":"n99""#,
         r#""type":"invoke","process":0,"f":"read""#,
+        r#""type":"info","process":"nemesis","f":"dance""#,
+        r#""type":"info","process":"nemesis","f":"disk-sizes","value":7"#,
         r#""type":"ok","process":0,"f":"read","value":[1],"node":"n0""#,
     ] {
         let refused =
-            read_history(event(fields).as_bytes(), &nodes(), WorkloadKind::Broadcast).unwrap_err();
+            read_history(event(fields).as_bytes(), &nodes(), WorkloadKind::Broadcast.into())
+                .unwrap_err();
         assert!(refused.to_string().contains("no event of a history"), "{refused}");
     }
 }

@@ -12,22 +12,18 @@ use crate::names::NodeNames;
 use crate::record::history::{Event, Failure, History, Process, Value};
 use crate::record::jepsen::error;
 use crate::record::value_set::ValueSet;
-use crate::workload::WorkloadKind;
+use crate::workload::AnyWorkload;
 
 /// Writes `history.txt`, one event per line: process, type, operation name (`f`), value and any error, separated by
 /// tabs. Values are in the workload's EDN format.
-pub fn write_text(
-    history: &History,
-    workload: WorkloadKind,
-    out: &mut dyn Write,
-) -> io::Result<()> {
+pub fn write_text(history: &History, workload: AnyWorkload, out: &mut dyn Write) -> io::Result<()> {
     let out = &mut BufWriter::new(out);
-    for event in history.events() {
+    for event in history.stored_events() {
         let (process, kind, f) = (event.process, event.kind.name(), event.f);
         write!(out, "{process}\t:{kind}\t:{f}\t")?;
         match &event.value {
             Value::Set(elements) => write_elements(elements, out)?,
-            _ => write!(out, "{}", workload.value_to_edn(event))?,
+            _ => write!(out, "{}", workload.value_to_edn(&event))?,
         }
         if let Some(failure) = &event.failure {
             write!(out, "\t{}", error(failure))?;
@@ -67,9 +63,9 @@ pub fn write_json(history: &History, nodes: &NodeNames, out: &mut dyn Write) -> 
             receivers[completed] = Some(&nodes[operation.node]);
         }
     }
-    for (event, node) in history.events().iter().zip(receivers) {
+    for (event, node) in history.stored_events().zip(receivers) {
         out.write_all(if event.index == 0 { b"[" } else { b",\n" })?;
-        serde_json::to_writer(&mut *out, &EventLine::new(event, node))?;
+        serde_json::to_writer(&mut *out, &EventLine::new(&event, node))?;
     }
     let start = if history.events().is_empty() { "[" } else { "" };
     writeln!(out, "{start}]")?;

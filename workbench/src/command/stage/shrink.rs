@@ -79,7 +79,7 @@ impl ShrinkArguments {
         let start = Instant::now();
         let shrinking = Shrinking::of_simulation(program, options, seed, Effort::Full)?;
         let SmallestSimulation { shrunk, is_quick } = match shrinking.finish(&mut interrupt) {
-            Err(error @ Error::Stalled { .. }) => {
+            Err(error @ Error::Runaway(_)) => {
                 let ended = RunExit::without_verdict(&error, seed);
                 ended.offer_debugging(&options.reproduce(seed));
                 return Ok(ShrinkEnd::Stalled(ended));
@@ -102,7 +102,7 @@ impl ShrinkArguments {
         });
         if let Err(Error::Interrupted) = described {
             stdout.print(&shrunk.headline(&shrunk.effort(seconds)))?;
-            let store = Store::create(&options.store, options.workload().name())?;
+            let store = Store::create(&options.store, options.workload.name())?;
             if let Some(command) = store_scenario(&shrunk, &store, options, None)? {
                 print_stderr(&format!("To run it: {command}"));
             }

@@ -6,7 +6,7 @@ use world::compact::IndexMap;
 use world::json::fields::Fields;
 use world::record::history::{Event, Failure, History, Kind};
 use world::record::liveness::probes;
-use world::record::serving;
+use world::record::serving_probes::first_probe;
 use world::text::{counted, cut};
 use world::time::Time;
 
@@ -69,10 +69,9 @@ impl<'a> Narrator<'a> {
             .pairs()
             .flat_map(|(_, invoked, completed)| completed.into_iter().chain([invoked]));
         let quoter =
-            Quoter::new(events.map(|event| window.workload().value_in_words(&event.value)));
+            Quoter::new(events.map(|event| window.info.workload.value_in_words(&event.value)));
 
-        let serving_probe =
-            serving::first_probe(history).and_then(|first| history.pairs().nth(first));
+        let serving_probe = first_probe(history).and_then(|first| history.pairs().nth(first));
         let first_probe =
             probes(history).next().or(serving_probe).map(|(_, invoked, _)| invoked.index);
 
@@ -86,12 +85,12 @@ impl<'a> Narrator<'a> {
     }
 
     fn value(&self, event: &Event) -> String {
-        self.quoter.quote(&self.window.workload().value_in_words(&event.value))
+        self.quoter.quote(&self.window.info.workload.value_in_words(&event.value))
     }
 
     /// The argument or the result in a message.
     fn content(&self, message: &Message) -> Option<String> {
-        let content = self.window.workload().content(&Fields::read(message.body.get()).ok()?)?;
+        let content = self.window.info.workload.content(&Fields::read(message.body.get()).ok()?)?;
         Some(self.quoter.quote(&content.to_string()))
     }
 

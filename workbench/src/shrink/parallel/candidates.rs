@@ -11,7 +11,7 @@ use world::checker::Verdict;
 use world::network::delays::Delay;
 use world::network::faults::MessageFaults;
 use world::record::classification::{Purpose, operations_for};
-use world::record::serving::has_judged_probes;
+use world::record::serving_probes::has_judged_probes;
 
 use super::guesses;
 use super::rank::{MARGIN, has_concurrent_operations, is_simpler};
@@ -97,8 +97,7 @@ impl<'a> Candidates<'a> {
         let Some(end) = failure_time(self.run).filter(|_| !failure.is_after_faults()) else {
             return vec![];
         };
-        let steps = base.scenario.steps.iter().take_while(|step| step.at <= end + MARGIN);
-        let cut = base.with_steps(steps.cloned().collect()).with_default_ends();
+        let cut = base.filtered(|step| step.at <= end + MARGIN).renumbered().with_default_ends();
         if cut.scenario.steps.len() == base.scenario.steps.len() || self.search.is_pointless(&cut) {
             return vec![];
         }
@@ -157,7 +156,7 @@ impl<'a> Candidates<'a> {
     /// Whether `new` removes the network latency but still has concurrent operations. A race between those operations
     /// would then depend on microseconds, so it might reproduce only on this machine.
     fn narrows_race(&self, new: &Case) -> bool {
-        let has_latency = |case: &Case| !case.options.latency.is_zero();
+        let has_latency = |case: &Case| !case.options.network.latency.is_zero();
         self.uses_network()
             && has_latency(&self.search.best)
             && !has_latency(new)
@@ -206,7 +205,8 @@ impl<'a> Candidates<'a> {
     /// could make a correct server fail in the same way.
     fn admissible(&self, cases: Vec<Case>) -> Vec<Candidate> {
         let search = &self.search;
-        let is_slower = |case: &Case| case.options.latency > search.best.options.latency;
+        let is_slower =
+            |case: &Case| case.options.network.latency > search.best.options.network.latency;
         let is_fair = |case: &Case| {
             (search.failure.is_independent_of_latency() && self.uses_network()) || !is_slower(case)
         };

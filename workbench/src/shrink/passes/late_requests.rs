@@ -52,7 +52,7 @@ impl Case {
         let moved = |at: Time| Time::ZERO + at.since(start);
         let mut case = self.with(operations, &spans).retimed(moved);
         (case.scenario.time_limit, case.scenario.final_time) = (Some(moved(end)), None);
-        case.options.latency_until = Some(end.since(start));
+        case.options.network.latency_until = Some(end.since(start));
         case
     }
 }
@@ -145,7 +145,7 @@ impl<J: Judge> Search<J> {
         }
         loop {
             let case = self.best.clone();
-            thin_out(case.scenario.faults.iter().collect(), |left| {
+            thin_out(case.scenario.message_faults.iter().collect(), |left| {
                 self.keep_if_fails(case.with_faults(left.iter().copied()))
             })?;
             self.thin_out_steps()?;

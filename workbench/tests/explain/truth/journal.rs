@@ -130,7 +130,7 @@ impl Facts {
         });
         let sides = run.info.partitions.iter().map(|partition| partition.sides.clone());
         let mut hits = vec![];
-        for event in run.recording.history.events() {
+        for event in run.recording.history.stored_events() {
             if let (
                 Process::Nemesis,
                 "kill" | "start" | "pause" | "resume",
@@ -146,7 +146,7 @@ impl Facts {
             }
         }
         Facts {
-            workload: run.info.workload,
+            workload: run.info.workload.built_in().unwrap(),
             hits,
             messages: messages.collect(),
             operations: operations.collect(),

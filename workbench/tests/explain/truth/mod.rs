@@ -72,8 +72,11 @@ fn verify(run: &JudgedRun) -> (Vec<Explained>, Vec<String>) {
     let explanation = run.results.explain(nodes, history, Cursor::new(&run.journal)).unwrap();
     let facts = Facts::read(run);
     let (mut all, mut untrue) = (vec![], vec![]);
-    for (reason, paragraph) in
-        explanation.reasons.iter().zip(explanation.paragraphs(&run.info.partitions))
+    for (reason, paragraph) in explanation
+        .reasons
+        .iter()
+        .map(|explained| &explained.reason)
+        .zip(explanation.paragraphs(&run.info.partitions))
     {
         let json = serde_json::from_str(&reason.to_json().to_string()).unwrap();
         let (heading, lines) = (paragraph.heading, paragraph.lines);
@@ -86,7 +89,7 @@ fn verify(run: &JudgedRun) -> (Vec<Explained>, Vec<String>) {
                 .filter(|line| duplicates::is_true(&facts, line) == Some(false))
                 .cloned(),
         );
-        if let Some(reference) = reference(run.info.workload, reason.noun()) {
+        if let Some(reference) = reference(run.info.workload.built_in().unwrap(), reason.noun()) {
             let mut rest = explained.clone();
             rest.lines.retain(|line| {
                 outages::is_true(&facts, line).or(duplicates::is_true(&facts, line)).is_none()

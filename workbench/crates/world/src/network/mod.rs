@@ -30,6 +30,7 @@ mod conditions;
 pub mod delays;
 mod envelope;
 pub mod faults;
+mod flags;
 pub mod hold;
 mod link;
 pub mod partition;
@@ -41,6 +42,7 @@ use std::time::Duration;
 
 pub use conditions::{Conditions, Distribution};
 pub use envelope::{Disposition, Envelope};
+pub use flags::NetworkFlags;
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 
@@ -191,7 +193,7 @@ impl Network {
             return (envelope, None);
         }
 
-        let planned_latency = self.faults.duplicate_latency(place).or(fault.latency);
+        let planned_latency = fault.duplicate_latency.or(fault.latency);
         let latency =
             planned_latency.unwrap_or_else(|| self.conditions.latency(chance.duplicate_latency));
         let due = release.max(now + latency);

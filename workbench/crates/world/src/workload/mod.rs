@@ -25,7 +25,6 @@ mod unique_ids;
 
 use std::collections::BTreeSet;
 use std::ops::Deref;
-use std::sync::Arc;
 use std::time::Duration;
 
 pub use checks::liveness::has_passed_liveness_check;
@@ -35,7 +34,7 @@ pub use custom::CustomWorkload;
 pub use echo::{EchoError, EchoResults, WrongEcho};
 pub use explanation::{Explanation, Paragraph};
 pub use options::{ModelName, SessionOptions, WorkloadOptions};
-pub use results::{Input, Results, WorkloadResults, check, check_scenario};
+pub use results::{CheckedWorkload, Input, Results, WorkloadResults, check, check_scenario};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 pub use session::{FinalOperations, Request, Session};
@@ -53,7 +52,7 @@ use crate::record::jepsen;
 /// Defines [`WorkloadKind`] from the list of workloads.
 macro_rules! workloads {
     ($($(#[$meta:meta])* $kind:ident => $workload:expr,)*) => {
-        /// All workloads.
+        /// The built-in workloads.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
         #[serde(rename_all = "kebab-case")]
         pub enum WorkloadKind {
@@ -93,6 +92,60 @@ workloads! {
     TxnRwRegister => txn::REGISTERS,
     /// Transactions on lists satisfy a consistency model.
     TxnListAppend => txn::LISTS,
+}
+
+/// The workload of a run.
+#[derive(Debug, Clone, Copy)]
+pub enum AnyWorkload {
+    /// One of Maelstrom's workloads.
+    BuiltIn(WorkloadKind),
+    /// A workload that a user has defined.
+    Custom(&'static dyn CustomWorkload),
+}
+
+impl AnyWorkload {
+    /// The workload, unless it is custom.
+    pub fn built_in(self) -> Option<WorkloadKind> {
+        match self {
+            AnyWorkload::BuiltIn(kind) => Some(kind),
+            AnyWorkload::Custom(_) => None,
+        }
+    }
+
+    /// Whether a user has defined the workload.
+    pub fn is_custom(self) -> bool {
+        matches!(self, AnyWorkload::Custom(_))
+    }
+}
+
+impl Deref for AnyWorkload {
+    type Target = dyn Workload;
+
+    fn deref(&self) -> &(dyn Workload + 'static) {
+        match self {
+            AnyWorkload::BuiltIn(kind) => &**kind,
+            AnyWorkload::Custom(custom) => *custom,
+        }
+    }
+}
+
+/// No two workloads have the same name.
+impl PartialEq for AnyWorkload {
+    fn eq(&self, other: &AnyWorkload) -> bool {
+        self.name() == other.name()
+    }
+}
+
+impl PartialEq<WorkloadKind> for AnyWorkload {
+    fn eq(&self, kind: &WorkloadKind) -> bool {
+        self.built_in() == Some(*kind)
+    }
+}
+
+impl From<WorkloadKind> for AnyWorkload {
+    fn from(kind: WorkloadKind) -> AnyWorkload {
+        AnyWorkload::BuiltIn(kind)
+    }
 }
 
 /// Defines a workload: its operations, its clients and its checker.
@@ -153,12 +206,6 @@ pub trait Workload: Sync {
         value.to_string()
     }
 
-    /// Maps the names of the checker's findings to readable phrases. For example, `("unseen", "unseen messages")` turns
-    /// "3 runs with unseen" into "3 runs with unseen messages". Omit a name if it already reads well in that sentence.
-    fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
-        &[]
-    }
-
     /// Parses a result of operation `f` from `history.json`. Returns `None` if the result is invalid.
     ///
     /// If the result is a set, it may end with values that no client sent. `never_broadcast` is how many there are.
@@ -192,10 +239,10 @@ pub trait Workload: Sync {
     fn session(&self, options: &SessionOptions) -> Box<dyn Session>;
 
     /// Checks the history against the workload's guarantees. The checks that all workloads share run separately.
-    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults>;
+    fn check(&self, input: &Input) -> CheckedWorkload;
 
     /// Like `check`, but for a scenario (a scripted run). Having too few operations doesn't make a scenario invalid.
-    fn check_scenario(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+    fn check_scenario(&self, input: &Input) -> CheckedWorkload {
         self.check(input)
     }
 }

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use world::error::Error;
 use world::membership::Standing;
-use world::plan::nemesis::NemesisAction;
-use world::record::liveness::{record, record_one_node};
+use world::record::measurements::LivenessDemand;
 use world::time::Time;
 
 use super::{EventLoop, Scheduled};
@@ -16,15 +15,20 @@ use super::{EventLoop, Scheduled};
 const TICK: Duration = Duration::from_millis(1);
 
 impl EventLoop<'_> {
-    /// Starts the liveness check at `start`, if the plan has one. Returns the check's end time.
+    /// Whether the run can have a partition, either in the main phase or in a liveness check.
+    pub(super) fn has_partitions(&self) -> bool {
+        self.plan.has_partitions() || self.liveness.is_some()
+    }
+
+    /// Starts the liveness check at `start`, if the run has one. Returns the check's end time.
     pub async fn start_liveness_check(&mut self, mut start: Time) -> Result<Option<Time>, Error> {
-        if let (Some(check), Some(operator)) = (&mut self.plan.liveness, &self.operator) {
+        if let (Some(check), Some(operator)) = (&mut self.liveness, &self.operator) {
             *check = check.among(&operator.membership.nodes(&[Standing::Member]));
         }
-        let Some(check) = self.plan.liveness.clone() else { return Ok(None) };
+        let Some(check) = self.liveness.clone() else { return Ok(None) };
         // Without latency, no message is ever in flight. So if a request shares this tick, its messages arrive first.
         let latest = self.history.pairs().last().map(|(_, invoked, _)| invoked.time);
-        if self.settings.conditions.latency.is_zero()
+        if self.settings.network.latency.is_zero()
             && latest.is_some_and(|time| self.now() < time + TICK)
         {
             start = self.now() + TICK;
@@ -34,15 +38,18 @@ impl EventLoop<'_> {
         let nodes = &self.settings.nodes;
         self.begin_phase(self.status.phase);
         let partition = check.partition(self.partitions.len(), nodes);
-        self.act(start, partition.map_or(NemesisAction::Stop, NemesisAction::Start));
-        self.end_outages(start);
-        let majority: Vec<&str> = check.majority().iter().map(|&node| &nodes[node]).collect();
-        let all: Vec<&str> = nodes.iter().collect();
-        let (history, limit) = (&mut self.history, check.limit());
-        match check.solo() {
-            Some(node) => record_one_node(history, start, &all, &nodes[node], limit),
-            None => record(history, start, &majority, limit),
+        match partition {
+            Some(partition) => self.start_partition(start, partition),
+            None => self.stop_partition(start),
         }
+        self.end_outages(start);
+        let majority = match check.solo() {
+            Some(_) => nodes.iter().map(str::to_owned).collect(),
+            None => self.names(check.majority()),
+        };
+        let node = check.solo().map(|node| nodes[node].to_owned());
+        let seconds = check.limit().as_secs_f64();
+        self.history.record(start, LivenessDemand { majority, seconds, node });
         for probe in check.probes(start, self.session.as_ref(), &self.history) {
             self.queue.add(self.instant(probe.time), Scheduled::Operation(probe));
         }

@@ -3,12 +3,14 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use serde_json::Value as Json;
 use tokio::time::Instant;
+use world::compact::CollectCompact;
+use world::error::FailureCause;
 use world::network::Envelope;
 use world::plan::node_faults::NodeFault;
+use world::record::faults::InjectedFault;
 use world::record::journal::Fate;
-use world::record::outages::{DESTROYED, OutageKind, Verb, record};
+use world::record::outages::{OutageKind, Verb};
 use world::time::Time;
 
 use super::phases::SET_UP_LIMIT;
@@ -26,9 +28,8 @@ const CATCH_UP: usize = 100;
 /// The event loop's record of a node's faults and restarts.
 #[derive(Debug, Clone, Default)]
 pub(super) struct NodeState {
-    /// Whether the node is down or paused.
+    /// Whether the node is down, paused or destroyed.
     pub outage: Option<OutageKind>,
-    is_destroyed: bool,
     /// When `init` is due, if the node has been restarted and is still waiting for it.
     pub init_due: Option<Instant>,
     /// The client that sent `init` after the latest restart.
@@ -51,25 +52,15 @@ pub(super) struct NodeState {
 }
 
 impl EventLoop<'_> {
-    pub(super) fn plan_node_faults(&mut self) {
-        if let Some(time) = self.plan.next_node_fault_time() {
-            self.queue.add(self.instant(time), Scheduled::NodeFaults(time));
-        }
-    }
-
-    /// Injects all node faults that are planned up to `time`.
-    pub(super) fn inject_node_faults(&mut self, time: Time) {
-        while let Some((time, fault)) = self.plan.take_node_fault(time) {
-            self.inject(time, fault);
-        }
-    }
-
     /// Resumes all paused nodes, and restarts all killed ones.
     pub fn end_outages(&mut self, time: Time) {
         for (kind, verb) in [(OutageKind::Paused, Verb::Resume), (OutageKind::Killed, Verb::Start)]
         {
-            if self.nodes.iter().any(|node| node.outage == Some(kind) && !node.is_destroyed) {
-                self.inject(time, NodeFault { verb, nodes: (0..self.nodes.len()).collect() });
+            if self.nodes.iter().any(|node| node.outage == Some(kind)) {
+                self.inject_node_fault(
+                    time,
+                    NodeFault { verb, nodes: (0..self.nodes.len()).collect() },
+                );
             }
         }
     }
@@ -84,30 +75,25 @@ impl EventLoop<'_> {
         if nodes.is_empty() {
             return;
         }
-        let is_running = |node: &usize| self.nodes[*node].outage != Some(OutageKind::Killed);
+        let is_running =
+            |node: &usize| !self.nodes[*node].outage.is_some_and(OutageKind::loses_memory);
         let running: Vec<usize> = nodes.iter().copied().filter(is_running).collect();
         running.iter().for_each(|&node| self.forget(node));
         if !running.is_empty() {
             self.apply(Verb::Kill, &running);
         }
-        let (names, now) = (&self.settings.nodes, self.now());
-        let hit: Vec<_> = nodes.iter().map(|&node| (&names[node], Some(DESTROYED))).collect();
-        let meant = Json::from(self.names(nodes));
-        record(&mut self.history, now, Verb::Kill, meant, &hit);
+        self.history.record(self.now(), InjectedFault::Destruction { nodes: self.names(nodes) });
         for &node in nodes {
             self.cluster.delete_disk(node);
-            (self.nodes[node].outage, self.nodes[node].is_destroyed) =
-                (Some(OutageKind::Killed), true);
+            self.nodes[node].outage = Some(OutageKind::Destroyed);
         }
         self.show_outages();
     }
 
-    fn inject(&mut self, time: Time, NodeFault { verb, nodes }: NodeFault) {
-        let names = &self.settings.nodes;
+    pub(super) fn inject_node_fault(&mut self, time: Time, NodeFault { verb, nodes }: NodeFault) {
         let mut hit = vec![];
         for &node in &nodes {
             match (verb, self.nodes[node].outage) {
-                _ if self.nodes[node].is_destroyed => continue,
                 (Verb::Kill, None | Some(OutageKind::Paused)) => self.forget(node),
                 (Verb::Start, Some(OutageKind::Killed)) => self.schedule_init(node, time),
                 (Verb::Pause, None) => {}
@@ -121,18 +107,20 @@ impl EventLoop<'_> {
             hit.push(node);
         }
         let damage = self.apply(verb, &hit);
-        let hit: Vec<_> = hit.iter().map(|&node| &names[node]).zip(damage).collect();
-        let meant = match nodes.len() == names.count() {
-            true => Json::from("all"),
-            false => nodes.iter().map(|node| &names[*node]).collect(),
-        };
-        record(&mut self.history, time, verb, meant, &hit);
+        let damage = damage.into_iter().map(|damage| damage.map(str::to_owned));
+        let hit = self.names(&hit).into_iter().zip(damage).collect_compact();
+        let targets = (nodes.len() != self.nodes.len()).then(|| self.names(&nodes));
+        self.history.record(time, InjectedFault::Nodes { verb, targets, hit });
         self.show_outages();
     }
 
     fn show_outages(&mut self) {
-        let states =
-            self.settings.nodes.iter().zip(&self.nodes).filter(|(_, node)| !node.is_destroyed);
+        let states = self
+            .settings
+            .nodes
+            .iter()
+            .zip(&self.nodes)
+            .filter(|(_, node)| node.outage != Some(OutageKind::Destroyed));
         let out =
             states.filter_map(|(name, node)| Some(format!("{name} {}", node.outage?.state())));
         self.status.outages = out.collect();
@@ -204,14 +192,14 @@ impl EventLoop<'_> {
     /// Delivers a message to a node, or buffers it until the node has resumed and caught up.
     pub(super) fn deliver(&mut self, node: usize, envelope: Envelope) {
         self.note_arrival(node);
-        let NodeState { outage, waiting, .. } = &mut self.nodes[node];
+        let NodeState { outage, waiting, .. } = &self.nodes[node];
         if outage.is_none() && waiting.is_empty() {
             return self.hand_over(node, envelope);
         }
-        if let Some(error) = self.message_limits.under_way(&envelope) {
-            self.failure.get_or_insert(error);
+        if let Some(storm) = self.message_limits.under_way(&envelope) {
+            self.fail_for_storm(storm);
         }
-        waiting.push_back(envelope);
+        self.nodes[node].waiting.push_back(envelope);
     }
 
     /// Delivers the next batch of buffered messages to a resumed node.
@@ -230,8 +218,8 @@ impl EventLoop<'_> {
     }
 
     fn hand_over(&mut self, node: usize, envelope: Envelope) {
-        if let Err(Backlogged(what)) = self.cluster.deliver(node, envelope) {
-            self.fail(node, format!("is not reading its input: {what}, {}", self.when()));
+        if let Err(Backlogged(backlog)) = self.cluster.deliver(node, envelope) {
+            self.fail(node, FailureCause::NotReading(backlog), self.when(), String::new());
         }
     }
 }

@@ -1,8 +1,6 @@
 //! Measures the traffic between servers while checks send probes, so that the targets can ignore it.
 
-use world::record::classification::ProbeTraffic;
-use world::record::steady_state::Measurement;
-use world::time::Time;
+use world::record::measurements::ProbeTraffic;
 
 use super::EventLoop;
 
@@ -15,7 +13,8 @@ pub(super) struct ProbeMeter {
 
 impl EventLoop<'_> {
     pub(super) fn start_probing(&mut self) {
-        if self.plan.limits_messages || self.plan.max_bytes_per_op.is_some() {
+        if self.settings.targets.max_msgs_per_op.is_some() || self.settings.checks.limits_traffic()
+        {
             self.probe_meter.start =
                 Some((self.journal.traffic().servers.messages, self.server_bytes));
         }
@@ -30,8 +29,7 @@ impl EventLoop<'_> {
 
     pub(super) fn record_probe_traffic(&mut self) {
         if let Some(total) = self.probe_meter.total {
-            let end = self.history.events().last().map_or(Time::ZERO, |event| event.time);
-            total.record(&mut self.history, end);
+            self.history.record(self.history.last_time(), total);
         }
     }
 }

@@ -11,9 +11,9 @@ use world::error::Error;
 use world::json::fields::Fields;
 use world::membership::Standing::{Joining, Member, Removed};
 use world::membership::{Membership, Reconfiguration};
-use world::plan::nemesis::NemesisAction;
+use world::record::faults::{InjectedFault, MembershipEvent};
 use world::record::history::Failure;
-use world::record::membership::{MembershipEvent, RECONFIGURE};
+use world::record::membership::RECONFIGURE;
 use world::time::Time;
 use world::workload::client::acknowledgement;
 
@@ -96,17 +96,11 @@ impl EventLoop<'_> {
         }
     }
 
-    pub(super) fn begin_reconfigurations(&mut self) {
+    pub(super) fn record_initial_members(&mut self) {
         let Some(operator) = &self.operator else { return };
         let members = self.names(&operator.initial_members);
-        MembershipEvent::Initial { members }.record(&mut self.history, Time::ZERO);
-        self.plan_reconfiguration();
-    }
-
-    pub(super) fn plan_reconfiguration(&mut self) {
-        if let Some(step) = self.plan.next_reconfiguration() {
-            self.queue.add(self.instant(step.at), Scheduled::Reconfiguration(Box::new(step)));
-        }
+        let event = MembershipEvent::Initial { members };
+        self.history.record(Time::ZERO, InjectedFault::Membership(event));
     }
 
     /// Starts a change, which replaces any pending change. Does nothing if `step` lists only nodes that were removed.
@@ -118,7 +112,8 @@ impl EventLoop<'_> {
         }
         operator.version += 1;
         let (version, names, now) = (operator.version, self.names(&members), self.now());
-        MembershipEvent::Requested { version, members: names }.record(&mut self.history, now);
+        let event = MembershipEvent::Requested { version, members: names };
+        self.history.record(now, InjectedFault::Membership(event));
         let (grace_period, next_node) = (step.grace_period, self.contact_for(step.node));
         self.set_pending_change(Some(PendingChange {
             members,
@@ -175,8 +170,8 @@ impl EventLoop<'_> {
         let (version, removed) =
             (operator.version, operator.membership.acknowledge(&change.members));
         let (node, now) = (self.settings.nodes[acknowledged_by].to_owned(), self.now());
-        MembershipEvent::Acknowledged { version, node, removed: self.names(&removed) }
-            .record(&mut self.history, now);
+        let event = MembershipEvent::Acknowledged { version, node, removed: self.names(&removed) };
+        self.history.record(now, InjectedFault::Membership(event));
         self.queue.add(self.moment + change.grace_period, Scheduled::Destroy(removed));
     }
 
@@ -195,11 +190,10 @@ impl EventLoop<'_> {
     /// majorities may need other nodes.
     pub async fn finish_reconfigurations(&mut self, mut end: Time) -> Result<Option<Time>, Error> {
         if self.has_pending_change() {
-            let limit =
-                self.plan.liveness.as_ref().map_or(Duration::ZERO, |check| 2 * check.limit());
+            let limit = self.liveness.as_ref().map_or(Duration::ZERO, |check| 2 * check.limit());
             let (since, deadline) = (end, end + limit.max(MIN_TIME_TO_FINISH));
             if self.status.partition.is_some() {
-                self.act(since, NemesisAction::Stop);
+                self.stop_partition(since);
             }
             self.end_outages(since);
             // This wait can't hang: a retry is always scheduled, and each retry rechecks the deadline.
@@ -209,7 +203,8 @@ impl EventLoop<'_> {
             self.phase_end = Some(end);
             if let Some(change) = self.set_pending_change(None) {
                 let outcomes = change.outcomes_since(since);
-                MembershipEvent::Stalled { since, outcomes }.record(&mut self.history, deadline);
+                let event = MembershipEvent::Stalled { since, outcomes };
+                self.history.record(deadline, InjectedFault::Membership(event));
                 return Ok(None);
             }
         }

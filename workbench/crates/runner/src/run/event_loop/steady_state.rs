@@ -3,13 +3,12 @@
 
 use std::time::Duration;
 
+use world::checker::PROBE_INTERVAL;
 use world::error::Error;
 use world::plan::downtime::DowntimeCheck;
 use world::plan::generator::{Assignment, ScheduledOperation};
-use world::plan::liveness::PROBE_INTERVAL;
-use world::plan::nemesis::NemesisAction;
-use world::record::history::Value;
-use world::record::steady_state::{DiskSizes, DiskWrites, Measurement, STEADY_STATE};
+use world::record::measurements::SteadyStateStart;
+use world::record::steady_state::{DiskSizes, DiskWrites};
 use world::time::Time;
 use world::workload::has_passed_liveness_check;
 
@@ -29,20 +28,21 @@ const READS: usize = 12;
 impl EventLoop<'_> {
     /// Runs the planned steady-state checks, if the cluster has passed the liveness check.
     pub async fn check_steady_state(&mut self) -> Result<(), Error> {
-        let (max_overhead, downtime) = (self.plan.max_disk_overhead, self.plan.downtime.clone());
-        let examines_disks = max_overhead.is_some() || self.plan.requires_write_free_reads;
-        let Some(liveness) = self.plan.liveness.clone() else { return Ok(()) };
+        let (max_overhead, downtime) =
+            (self.settings.checks.max_disk_overhead, self.downtime.clone());
+        let examines_disks = max_overhead.is_some() || self.settings.checks.write_free_reads;
+        let Some(liveness) = self.liveness.clone() else { return Ok(()) };
         if !(examines_disks || downtime.is_some()) || !has_passed_liveness_check(&self.history) {
             return Ok(());
         }
-        self.history.nemesis(self.phase_end(), STEADY_STATE, Value::None);
+        self.history.record(self.phase_end(), SteadyStateStart);
         if examines_disks {
             self.advance_until(self.phase_end() + QUIET).await?;
         }
         if let Some(max_overhead) = max_overhead {
             self.measure_disks(liveness.majority(), max_overhead).await?;
         }
-        if self.plan.requires_write_free_reads {
+        if self.settings.checks.write_free_reads {
             self.probe_reads(liveness.majority()).await?;
         }
         if let Some(check) = downtime {
@@ -62,7 +62,7 @@ impl EventLoop<'_> {
         if let Some(node) = sizes.oversized().and_then(|name| self.settings.nodes.place(name)) {
             sizes.set_parts(self.cluster.disk_parts(node));
         }
-        sizes.record(&mut self.history, now);
+        self.history.record(now, sizes);
         Ok(())
     }
 
@@ -87,25 +87,24 @@ impl EventLoop<'_> {
             before = after;
         }
         let now = self.phase_end();
-        writes.record(&mut self.history, now);
+        self.history.record(now, writes);
         Ok(())
     }
 
     async fn measure_downtime(&mut self, check: &DowntimeCheck) -> Result<(), Error> {
         let (nodes, healed) = (&self.settings.nodes, self.phase_end());
-        self.act(healed, NemesisAction::Stop);
+        self.stop_partition(healed);
         let failed = healed + check.period();
         self.advance_until(failed).await?;
-        self.act(failed, NemesisAction::Start(check.partition(self.partitions.len(), nodes)));
+        self.start_partition(failed, check.partition(self.partitions.len(), nodes));
         for probe in check.probes(failed, self.session.as_ref(), &self.history) {
             self.schedule(probe);
         }
         let (start, window) = (failed + check.period(), check.window(failed, nodes));
         self.advance_until(start).await?;
-        window.record(&mut self.history, start);
+        self.history.record(start, window.clone());
         if let Some(rejoins) = window.rejoins {
-            self.queue
-                .add(self.instant(rejoins), Scheduled::NemesisAction(rejoins, NemesisAction::Stop));
+            self.queue.add(self.instant(rejoins), Scheduled::Heal(rejoins));
         }
         self.advance_until(window.until).await?;
         self.advance_while(Self::any_busy).await

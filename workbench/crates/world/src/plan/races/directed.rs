@@ -20,7 +20,8 @@ use serde_json::{Value as Json, json};
 use crate::network::hold::Hold;
 use crate::network::partition::Partition;
 use crate::plan::generator::Assignment;
-use crate::plan::scenario::{Action, Scenario, Step, TimedStep};
+use crate::plan::scenario::Scenario;
+use crate::plan::step::{Action, Step};
 use crate::plan::{Draw, Plan};
 use crate::random;
 use crate::time::Time;
@@ -39,20 +40,27 @@ const QUIET: Duration = Duration::from_secs(10);
 /// A race that a challenge's correct servers pass with all of its checks, except for the limits on costs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum DirectedRace {
-    /// A partition outlasts the last request by ten seconds. Finds nodes that need a later write to repair a loss.
+    /// A partition outlasts the last request by ten seconds.
+    ///
+    /// Finds nodes that need a later write to repair a loss.
     QuietPartition,
-    /// A partition outlasts the last request by several minutes. Finds nodes that give up, or whose exponential
-    /// backoff has no cap.
+    /// A partition outlasts the last request by several minutes.
+    ///
+    /// Finds nodes that give up, or whose exponential backoff has no cap.
     StretchedPartition,
     /// Partitions start and heal during the requests, even if the challenge has none.
     RandomPartitions,
-    /// One node gets all requests, and the last ones overtake its peers' replies. Finds nodes that take an old
-    /// acknowledgement for a new one.
+    /// One node gets all requests, and the last ones overtake its peers' replies.
+    ///
+    /// Finds nodes that take an old acknowledgement for a new one.
     OneWriter,
-    /// Consumers stop at different offsets, and continue after the recovery. Finds logs that can't be read from there.
+    /// Consumers stop at different offsets, and continue after the recovery.
+    ///
+    /// Finds logs that can't be read from there.
     LaggingConsumers,
-    /// Requests have legal but unusual values. Finds nodes that rely on the usual ones, for example that an echo is a
-    /// string, or that writes increase.
+    /// Requests have legal but unusual values.
+    ///
+    /// Finds nodes that rely on the usual ones, for example that an echo is a string, or that writes increase.
     UnusualValues,
 }
 
@@ -106,8 +114,7 @@ impl DirectedRace {
             DirectedRace::LaggingConsumers => script.lagging_consumers(),
             DirectedRace::UnusualValues => script.unusual_values(),
         }
-        script.steps.sort_by_key(TimedStep::at);
-        Scenario { time_limit: Some(end), ..Scenario::default() }.with_timeline(script.steps)
+        Scenario { time_limit: Some(end), ..Scenario::new(script.steps) }
     }
 }
 
@@ -116,7 +123,7 @@ struct Script<'a> {
     session: &'a mut dyn Session,
     rng: StdRng,
     end: Time,
-    steps: Vec<TimedStep>,
+    steps: Vec<Step>,
 }
 
 impl Script<'_> {
@@ -128,7 +135,7 @@ impl Script<'_> {
         let links = one.iter().flat_map(|&a| other.iter().flat_map(move |&b| [(a, b), (b, a)]));
         let action = Action::Partition(Partition::blocking(0, &self.draw.nodes, links));
         let at = Time::ZERO + GAP * self.rng.random_range(0..REQUESTS / 3);
-        self.steps.push(TimedStep::Action(Step { at, action }));
+        self.steps.push(Step { at, action });
         let receivers = if self.rng.random() { one } else { &nodes };
         for (turn, &node) in (0..REQUESTS).zip(receivers.iter().cycle()) {
             self.generate(Time::ZERO + GAP * turn, node);
@@ -143,7 +150,8 @@ impl Script<'_> {
             |millis| Time::ZERO + (self.end.since(Time::ZERO) - Duration::from_millis(millis));
         let (held, last) = (before_end(self.rng.random_range(300..=900)), before_end(10));
         for peer in (0..self.draw.nodes.count()).filter(|peer| *peer != writer) {
-            self.steps.push(TimedStep::Hold(Hold::new((peer, writer), held, self.end)));
+            let action = Action::Hold(Hold::new((peer, writer), self.end));
+            self.steps.push(Step { at: held, action });
         }
         (0..REQUESTS).for_each(|turn| self.generate(Time::ZERO + 2 * GAP * turn, writer));
         (0..BURST).for_each(|_| self.generate(last, writer));
@@ -193,10 +201,7 @@ impl Script<'_> {
     }
 
     fn add(&mut self, at: Time, assignment: Assignment, Request { f, value }: Request) {
-        self.steps.push(TimedStep::Action(Step {
-            at,
-            action: Action::Operation { assignment, f, value },
-        }));
+        self.steps.push(Step { at, action: Action::Operation { assignment, f, value } });
     }
 }
 

@@ -21,7 +21,8 @@ use crate::plan::Draw;
 use crate::plan::churn::DOWNTIME;
 use crate::plan::generator::Assignment;
 use crate::plan::node_faults::NodeFault;
-use crate::plan::scenario::{Action, Scenario, Step};
+use crate::plan::scenario::Scenario;
+use crate::plan::step::{Action, Step};
 use crate::random;
 use crate::record::outages::{OutageKind, Verb};
 use crate::time::Time;
@@ -40,11 +41,17 @@ const FAULT_DELAYS: [u64; 2] = [4, 60];
 /// A race that needs no particular workload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum GeneralRace {
-    /// One node is cut off, killed or paused for nearly the whole run. Finds nodes that give up after some retries.
+    /// One node is cut off, killed or paused for nearly the whole run.
+    ///
+    /// Finds nodes that give up after some retries.
     LongFault,
-    /// Some messages arrive after their senders have timed out. Finds requests that do harm after their own retry.
+    /// Some messages arrive after their senders have timed out.
+    ///
+    /// Finds requests that do harm after their own retry.
     LateRequest,
-    /// Nodes are killed just after requests. Finds nodes that send before they save, or save a change in two steps.
+    /// Nodes are killed just after requests.
+    ///
+    /// Finds nodes that send before they save, or save a change in two steps.
     SuddenKill,
 }
 
@@ -79,8 +86,7 @@ impl GeneralRace {
         }
         let mut steps = plan.steps;
         steps.retain(|step| step.at < end);
-        steps.sort_by_key(|step| step.at);
-        Scenario { steps, time_limit: Some(end), ..Scenario::default() }
+        Scenario { time_limit: Some(end), ..Scenario::new(steps) }
     }
 }
 
@@ -113,8 +119,7 @@ impl Bursts<'_> {
 
     fn lasting_fault(&mut self, node: usize) -> Option<Action> {
         let mut faults = vec![];
-        for kind in self.outages {
-            let [verb, _] = kind.verbs();
+        for [verb, _] in self.outages.iter().filter_map(|kind| kind.verbs()) {
             faults.push(Action::Nodes(NodeFault { verb, nodes: vec![node] }));
         }
         let nodes = &self.draw.nodes;

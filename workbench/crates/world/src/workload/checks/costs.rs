@@ -10,11 +10,10 @@ use crate::checker::{NetResults, Target, rounded};
 use crate::endpoint::Endpoint;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
-use crate::record::classification::ProbeTraffic;
 use crate::record::history::History;
+use crate::record::measurements::ProbeTraffic;
 use crate::record::message::{MessageRef, read_messages};
 use crate::record::partitions::PartitionRecord;
-use crate::record::steady_state::Measurement;
 use crate::record::values_in::values_in;
 use crate::text::{ID, counted, cut, joined};
 use crate::time::Time;
@@ -86,7 +85,7 @@ pub fn explain(
         limit: target.limit,
         operations: net.operations,
         values: results.values().map_or(0, |values| values.set_full.elements.len()),
-        has_probes: ProbeTraffic::find(history).is_some(),
+        has_probes: history.measured::<ProbeTraffic>().is_some(),
         costs: counter.costs,
     })
 }
@@ -209,9 +208,9 @@ impl Reason for TooManyMessages {
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let limit = self.limit;
         let took = rounded(self.per_operation, limit);
-        let heading =
-            format!("Why servers exchanged {took} messages per operation (the target is {limit})");
-        let mut paragraph = Paragraph::new(heading, self.costs.first.unwrap_or(Time::ZERO));
+        let statement =
+            format!("servers exchanged {took} messages per operation (the target is {limit})");
+        let mut paragraph = Paragraph::why(statement, self.costs.first.unwrap_or(Time::ZERO));
         if self.has_probes {
             paragraph.line(
                 "unlike the target, these counts include the probes after the faults".to_owned(),

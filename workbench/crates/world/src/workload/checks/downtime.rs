@@ -11,7 +11,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::frequencies::{describe_outcomes, outcome_in_words, types_in_words};
-use super::run_workload::may_keep_refusing;
+use super::refusals::may_keep_refusing;
 use super::{Check, Priority};
 use crate::checker::Finding;
 use crate::edn::Edn;
@@ -19,10 +19,10 @@ use crate::endpoint::Endpoint;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::classification::is_success;
-use crate::record::history::{History, Kind};
+use crate::record::history::{History, Kind, Recorded};
 use crate::record::message::{MessageRef, read_messages};
 use crate::record::partitions::PartitionRecord;
-use crate::record::steady_state::{DowntimeWindow, Measurement, MinorityLinks};
+use crate::record::steady_state::{DowntimeWindow, MinorityLinks};
 use crate::text::{joined, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
@@ -42,7 +42,7 @@ pub struct Downtime {
 impl Downtime {
     /// Finds the longest gap. Returns `None` if the run had no downtime check.
     pub fn check(history: &History) -> Option<Downtime> {
-        let (start, window) = DowntimeWindow::find(history)?;
+        let Recorded { time: start, value: window, .. } = history.recorded::<DowntimeWindow>()?;
         let accepts_refusals = may_keep_refusing(history);
 
         let mut times = vec![start];
@@ -56,7 +56,7 @@ impl Downtime {
 
         // If several gaps are equally long, `max_by_key` returns the last one. Reverse them to get the first.
         let longest = times.windows(2).rev().max_by_key(|gap| gap[1].since(gap[0]))?;
-        Some(Downtime { from: longest[0], until: longest[1], window })
+        Some(Downtime { from: longest[0], until: longest[1], window: window.clone() })
     }
 
     /// Says why the measurement proves nothing, if most of it was a gap that had not ended. The cluster may have stopped
@@ -109,10 +109,6 @@ impl Check for Downtime {
 
     fn edn_entry(&self) -> Option<(&'static str, Edn)> {
         Some(("downtime", super::limit_edn(self.window.max_millis, self.millis())))
-    }
-
-    fn reads_journal(&self) -> bool {
-        true
     }
 
     fn explain(
@@ -205,8 +201,8 @@ impl Reason for LongGap {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let Downtime { window, from, .. } = &self.downtime;
-        let heading = format!("Why no operation succeeded for {} ms", self.downtime.millis());
-        let mut paragraph = Paragraph::new(heading, *from);
+        let statement = format!("no operation succeeded for {} ms", self.downtime.millis());
+        let mut paragraph = Paragraph::why(statement, *from);
         paragraph.line(fault_in_words(window));
         paragraph.line(format!(
             "the majority {} stayed connected, so it must keep working, but the downtime started at {from}",

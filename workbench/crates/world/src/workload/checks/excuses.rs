@@ -7,13 +7,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::run_workload::RunWorkload;
 use crate::checker::{Unreachable, stats};
 use crate::compact::CollectCompact;
 use crate::error_code::ErrorCode;
-use crate::record::absences::{Absence, absences};
 use crate::record::classification::{Purpose, is_success, is_unavailability, operations_for};
+use crate::record::faults::InjectedFault;
 use crate::record::history::{Event, Failure, History};
+use crate::record::outages::{Outage, outages};
 use crate::time::Time;
 use crate::workload::Input;
 
@@ -38,14 +38,16 @@ pub fn faults_explain(kind: &str, input: &Input) -> bool {
 /// Empty for Maelstrom's workloads, which keep Maelstrom's rule. Also empty if running nodes were asked, but nothing
 /// succeeded, unless the run had faults. The serving check then decides, and without it, `untested` warns.
 pub fn excused_kinds(input: &Input) -> Vec<&'static str> {
-    let RunWorkload::Custom(_) = input.workload() else { return vec![] };
+    if !input.workload.is_custom() {
+        return vec![];
+    }
     let history = input.history;
     let mut never_ok = stats::check(history, |_| true).never_ok;
     if never_ok.is_empty() {
         return vec![];
     }
 
-    let has_faults = !absences(history).is_empty() || !partitions(history).is_empty();
+    let has_faults = !outages(history).is_empty() || !partitions(history).is_empty();
     if !has_faults && missed_every_chance(input) {
         return vec![];
     }
@@ -73,7 +75,7 @@ struct Excuses<'a> {
     input: &'a Input<'a>,
     /// Whether a fault at one node can make a request to another node fail.
     depends_on_others: bool,
-    absences: Vec<Absence>,
+    outages: Vec<Outage>,
     partitions: Vec<(Time, Time)>,
     /// The refusals that a correct server could also have returned, as indices of events.
     refusals: BTreeSet<usize>,
@@ -94,9 +96,9 @@ impl<'a> Excuses<'a> {
         Excuses {
             input,
             depends_on_others,
-            absences: absences(history),
+            outages: outages(history),
             partitions: partitions(history),
-            refusals: input.workload().refusals(history),
+            refusals: input.workload.correct_errors(history),
             first_success,
         }
     }
@@ -129,31 +131,31 @@ impl<'a> Excuses<'a> {
         // timeout, with no messages sent. So an "unavailable" reply is also a sign that there is no leader yet.
         let has_sign =
             self.depends_on_others || failure.code() == Some(ErrorCode::TemporarilyUnavailable);
-        self.input.workload().may_elect_leader() && is_new && has_sign
+        self.input.workload.may_elect_leader() && is_new && has_sign
     }
 
     /// Whether a fault may have affected `node` at some time between `from` and `to`.
     fn is_disturbed(&self, node: usize, from: Time, to: Time) -> bool {
         let name = &self.input.nodes[node];
-        let has_absence = self.absences.iter().any(|absence| {
-            if absence.node() == name {
-                absence.stops_node(from, to)
+        let has_outage = self.outages.iter().any(|outage| {
+            if outage.node == name {
+                outage.meets(from, to)
             } else {
-                self.depends_on_others && absence.disturbs_peers(from, to)
+                self.depends_on_others && outage.is_awaited(&self.outages, from, to)
             }
         });
         let is_partitioned = self.partitions.iter().any(|&(start, end)| start <= to && end >= from);
-        has_absence || (self.depends_on_others && is_partitioned)
+        has_outage || (self.depends_on_others && is_partitioned)
     }
 }
 
 /// When each partition started and ended.
 fn partitions(history: &History) -> Vec<(Time, Time)> {
     let mut partitions: Vec<(Time, Time)> = vec![];
-    for event in history.events() {
-        match (event.f, partitions.last_mut().filter(|(_, end)| *end == Time::MAX)) {
-            ("start-partition", None) => partitions.push((event.time, Time::MAX)),
-            ("stop-partition", Some((_, end))) => *end = event.time,
+    for (time, fault) in history.faults() {
+        match (fault, partitions.last_mut().filter(|(_, end)| *end == Time::MAX)) {
+            (InjectedFault::Partition { .. }, None) => partitions.push((time, Time::MAX)),
+            (InjectedFault::Heal, Some((_, end))) => *end = time,
             _ => {}
         }
     }

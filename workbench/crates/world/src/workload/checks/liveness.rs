@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use super::no_progress::NoProgress;
 use super::one_node::OneNode;
-use super::run_workload::progress_test;
+use super::refusals::progress_test;
 use super::{Check, Priority};
 use crate::checker::Finding;
 use crate::edn::Edn;
@@ -124,10 +124,6 @@ impl Check for Liveness {
             ("measured", self.recovery().map_or(Edn::Nil, seconds)),
         ]);
         Some(("liveness", liveness))
-    }
-
-    fn reads_journal(&self) -> bool {
-        true
     }
 
     fn explain(

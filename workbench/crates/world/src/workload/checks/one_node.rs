@@ -10,7 +10,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::frequencies::{describe_outcomes, outcome_in_words};
-use super::run_workload::progress_test;
+use super::refusals::progress_test;
 use crate::json::value::JsonValue;
 use crate::record::classification::liveness_probes;
 use crate::record::history::History;
@@ -110,8 +110,7 @@ impl Reason for OneNode {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let OneNode { node, from, limit_seconds, outcomes, serving, .. } = self;
-        let mut paragraph =
-            Paragraph::new(format!("Why {node} did not serve requests in time"), *from);
+        let mut paragraph = Paragraph::why(format!("{node} did not serve requests in time"), *from);
         let nodes = if self.has_fixed_members { "nodes" } else { "members" };
         paragraph.line(format!(
             "from {from} on, all {nodes} were running and connected, and for {limit_seconds} s only {node} got requests"

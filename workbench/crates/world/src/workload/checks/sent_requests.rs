@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::run_workload::{RunWorkload, may_keep_refusing};
+use super::refusals::may_keep_refusing;
 use crate::checker::unreachable::failed_operations;
 use crate::compact::CollectCompact;
 use crate::record::classification::{
@@ -14,7 +14,6 @@ use crate::record::classification::{
 };
 use crate::record::history::History;
 use crate::record::serving::Unsent;
-use crate::record::steady_state::Measurement;
 use crate::time::Time;
 use crate::workload::Input;
 
@@ -33,7 +32,7 @@ impl MainPhase {
             phase.planned += 1;
             phase.end = invoked.time;
         }
-        if let Some((_, unsent)) = Unsent::find(history) {
+        if let Some(unsent) = history.measured::<Unsent>() {
             phase.planned += unsent.count;
             phase.end = unsent.until;
         }
@@ -131,8 +130,8 @@ pub fn completed_requests(
 /// The refusals that count as answers, as indices of events in the history.
 fn credible_refusals(input: &Input, purposes: &[Purpose], end: Time) -> BTreeSet<usize> {
     // A built-in workload verifies its refusals itself.
-    let mut refusals = input.workload().refusals(input.history);
-    if matches!(input.workload(), RunWorkload::BuiltIn(_)) {
+    let mut refusals = input.workload.correct_errors(input.history);
+    if !input.workload.is_custom() {
         return refusals;
     }
 

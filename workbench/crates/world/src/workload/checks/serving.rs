@@ -25,7 +25,7 @@ use serde::Serialize;
 
 use super::faults::had_faults;
 use super::frequencies::{MAX_OUTCOME_CHARS, describe_outcomes, outcome_in_words};
-use super::run_workload::{RunWorkload, may_keep_refusing};
+use super::refusals::may_keep_refusing;
 use super::{Check, Priority};
 use crate::checker::stats::WorkloadCounts;
 use crate::checker::{Finding, Target, targets};
@@ -36,7 +36,7 @@ use crate::record::classification::{Purpose, is_refusal, is_success, operations_
 use crate::record::history::{Event, History};
 use crate::record::partitions::PartitionRecord;
 use crate::record::serving::{MustServe, ServingProbes, ServingRecord};
-use crate::record::steady_state::Measurement;
+use crate::record::serving_probes::serving_probes;
 use crate::text::{cut, joined, listed};
 use crate::time::Time;
 use crate::workload::Input;
@@ -55,7 +55,7 @@ pub(super) fn abandoned_nodes(input: &Input, must_serve: MustServe) -> Vec<usize
     let last_outcomes = last_final_outcomes(input.history);
 
     // If the data can run out, an error about it is a proper end of the final requests.
-    let refusals = LazyCell::new(|| input.workload().refusals(input.history));
+    let refusals = LazyCell::new(|| input.workload.correct_errors(input.history));
     let mut abandoned = vec![];
     for (&node, last) in &last_outcomes {
         let has_given_up = last.failure.is_some()
@@ -90,11 +90,10 @@ fn last_final_outcomes(history: &History) -> BTreeMap<usize, &Event> {
 /// a large map, so the probes' gets find nothing. Empty if the probes show that the nodes have stopped serving.
 pub(super) fn plausibly_refused(input: &Input) -> Vec<String> {
     let history = input.history;
-    let Some(probes) = ServingRecord::find(history).and_then(|(_, record)| record.probes) else {
+    let Some(probes) = serving_probes(history) else {
         return vec![];
     };
-    let is_custom = matches!(input.workload(), RunWorkload::Custom(_));
-    if !is_custom || !may_keep_refusing(history) || !had_faults(history) {
+    if !input.workload.is_custom() || !may_keep_refusing(history) || !had_faults(history) {
         return vec![];
     }
 
@@ -110,7 +109,11 @@ pub(super) fn plausibly_refused(input: &Input) -> Vec<String> {
 
     let is_refused =
         |kind: &String| last_outcomes.get(kind.as_str()).is_some_and(|last| is_refusal(last));
-    if has_success && probes.missing.iter().all(is_refused) { probes.missing } else { vec![] }
+    if has_success && probes.missing.iter().all(is_refused) {
+        probes.missing.clone()
+    } else {
+        vec![]
+    }
 }
 
 #[derive(Debug)]
@@ -122,7 +125,7 @@ pub struct Serving {
 impl Serving {
     /// Evaluates the probes and the final requests. Returns `None` if the run had nothing to prove.
     pub fn check(input: &Input) -> Option<Serving> {
-        let (_, record) = ServingRecord::find(input.history)?;
+        let record = input.history.measured::<ServingRecord>()?;
         if let Some(failure) = NotServing::of_final_requests(input, &record) {
             return Some(Serving::failed(failure));
         }
@@ -166,10 +169,10 @@ fn success_in_words(must_serve: MustServe, probes: &ServingProbes) -> String {
 /// The target that `--must-serve every-node` implies in a run without faults: no operation may fail. It doesn't apply to
 /// workloads in which an election or a conflict can make a correct node reject a request.
 pub fn missed_target(input: &Input) -> Option<Target> {
-    let (_, record) = ServingRecord::find(input.history)?;
+    let record = input.history.measured::<ServingRecord>()?;
     let applies = record.must_serve == MustServe::EveryNode
         && record.is_fault_free
-        && !input.workload().may_elect_leader();
+        && !input.workload.may_elect_leader();
     let failures = WorkloadCounts::of(input.history).failures;
     if !applies || failures == 0 {
         return None;
@@ -313,7 +316,7 @@ impl Reason for NotServing {
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let NotServing { from, missing, nodes } = self;
         let start = nodes.iter().map(|attempts| attempts.first).min().unwrap_or(*from);
-        let mut paragraph = Paragraph::new(format!("Why {}", self.summary()), start);
+        let mut paragraph = Paragraph::why(self.summary(), start);
         paragraph.line(format!("from {from} on, the cluster's nodes were running and connected"));
         for Attempts { node, outcomes, last, last_request, .. } in nodes.iter().take(MAX_SHOWN) {
             let noun = if missing.is_empty() { "failed final request" } else { "request" };

@@ -17,7 +17,7 @@ use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
 use crate::record::partitions::PartitionRecord;
-use crate::record::steady_state::{DiskWrites, Measurement};
+use crate::record::steady_state::DiskWrites;
 use crate::text::{counted, joined};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
@@ -44,7 +44,7 @@ struct ProbedRead {
 impl WriteFreeReads {
     /// Evaluates the reads. Returns `None` if the run didn't record its disk writes.
     pub fn check(history: &History, nodes: &NodeNames) -> Option<WriteFreeReads> {
-        let (_, DiskWrites { reads, are_disks_used }) = DiskWrites::find(history)?;
+        let DiskWrites { reads, are_disks_used } = history.measured::<DiskWrites>()?.clone();
         let mut probed = vec![];
         for (index, writers) in reads {
             let Some((operation, invoked, completed)) = history.pairs().nth(index) else {
@@ -133,7 +133,7 @@ impl Reason for WriteFreeReads {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let from = self.reads.first().map_or(Time::ZERO, |read| read.at);
-        let mut paragraph = Paragraph::new(format!("Why {}", self.summary()), from);
+        let mut paragraph = Paragraph::why(self.summary(), from);
         let reads = counted(self.reads.len(), "read");
         paragraph.line(format!(
             "from {from} on, the majority got {reads}, one at a time, and no other request"

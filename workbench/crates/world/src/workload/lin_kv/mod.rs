@@ -8,7 +8,6 @@ mod imported;
 mod results;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
 use self::check::key_history::by_key;
@@ -17,6 +16,7 @@ pub use self::check::{KeyResults, LinKvResults, check};
 use self::check::{check_keys, errors};
 use self::client::KeySession;
 pub use self::imported::check_imported;
+use super::CheckedWorkload;
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
 use crate::checker::linearizability::default_step_limit;
 use crate::compact::CollectCompact;
@@ -26,20 +26,6 @@ use crate::record::history::{History, Value};
 
 /// The `lin-kv` workload.
 pub struct LinKvWorkload;
-
-/// The session for `--no-cas`: like [`session_requiring_keys`], but with only reads and writes.
-pub fn session_without_cas(options: &SessionOptions) -> Box<dyn Session> {
-    Box::new(key_session(options).without_cas())
-}
-
-/// The session for `--consensus` and `--strict`. Once a key has been written, every read of that key must find a value.
-pub fn session_requiring_keys(options: &SessionOptions) -> Box<dyn Session> {
-    Box::new(key_session(options).requiring_keys())
-}
-
-fn key_session(options: &SessionOptions) -> KeySession {
-    KeySession::new(options.workers / LinKvWorkload.worker_group(options.nodes))
-}
 
 impl Workload for LinKvWorkload {
     fn name(&self) -> &'static str {
@@ -51,7 +37,7 @@ impl Workload for LinKvWorkload {
     }
 
     fn flags(&self) -> &'static [&'static str] {
-        &["max-search-steps"]
+        &["max-search-steps", "no-cas", "read-fraction"]
     }
 
     fn worker_group(&self, nodes: usize) -> usize {
@@ -73,10 +59,6 @@ impl Workload for LinKvWorkload {
     /// A client waits for one second or for ten times the latency, whichever is longer.
     fn timeout(&self, latency: Duration) -> Duration {
         Duration::from_secs(1).max(latency * 10)
-    }
-
-    fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
-        &[("not-linearizable", "keys that are not linearizable"), ("undecided", "undecided keys")]
     }
 
     fn correct_errors(&self, history: &History) -> BTreeSet<usize> {
@@ -105,10 +87,11 @@ impl Workload for LinKvWorkload {
     }
 
     fn session(&self, options: &SessionOptions) -> Box<dyn Session> {
-        Box::new(key_session(options))
+        let keys = options.workers / self.worker_group(options.nodes.count());
+        Box::new(KeySession::new(keys, options))
     }
 
-    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+    fn check(&self, input: &Input) -> CheckedWorkload {
         let keys = by_key(input.history);
         let longest = keys.values().map(Vec::len).max().unwrap_or(0);
         let max_steps = input.options.max_search_steps.unwrap_or(default_step_limit(longest));
