@@ -141,7 +141,7 @@ impl Picture {
         }
     }
 
-    /// Draws a kill or a pause as a bar on a lifeline, in Jepsen's colours. A pause's bar is thinner, so that
+    /// Draws an outage as a bar on a lifeline, in Jepsen's colours. A pause's bar is thinner, so that
     /// colour-blind readers can tell the two apart.
     fn outage(&mut self, sign: Sign, from: Point, to: Point) {
         let (colour, width) = match sign {

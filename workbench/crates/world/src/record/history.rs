@@ -249,7 +249,8 @@ pub struct Recorded<T> {
     pub value: T,
 }
 
-/// Every operation, fault and measurement of a run, in order of time.
+/// Every operation, fault and measurement of a run, in order of time. It also holds what else checks and reports need to
+/// know about the nodes, whether the run is live or stored.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct History {
     events: Vec<Event>,

@@ -44,7 +44,7 @@ pub struct ServingRecord {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct ServingProbes {
-    /// The index of the first probe in [`History::operations`](super::history::History::operations).
+    /// The index of the first probe in `History::operations`.
     pub first: usize,
     /// The ID of the first probe's message. Older runs didn't record it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
