@@ -153,6 +153,18 @@ mod tests {
     }
 
     #[test]
+    fn a_saved_scenario_orders_its_keys_regardless_of_their_groups() {
+        let flags =
+            "-w lin-kv --no-cas --recovery-time 2 --liveness 5 --fifo --separate-saves --loss 0.1";
+        let settings = flags.parse::<Options>().unwrap().settings(7);
+        let keys: Vec<String> = settings.into_iter().map(|(key, _)| key).collect();
+        assert_eq!(
+            keys.join(" "),
+            "workload node-count loss seed separate-saves fifo liveness recovery-time no-cas"
+        );
+    }
+
+    #[test]
     fn a_node_name_may_look_like_a_number() {
         for name in ["7", "007", "0x10", "1e999"] {
             let options: Options = format!("-w echo --nodes {name}").parse().unwrap();
