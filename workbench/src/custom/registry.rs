@@ -21,7 +21,7 @@ use world::time::Time;
 use world::workload::custom::in_words;
 use world::workload::{
     self as internal, CheckedWorkload, Client, CustomWorkload, FinalOperations, Input, Request,
-    Session, SessionOptions, WorkloadKind, WorkloadOptions, WorkloadResults,
+    Session, SessionOptions, WorkloadKind, WorkloadOptions,
 };
 
 use super::bodies::variants_of;
