@@ -87,7 +87,7 @@ pub const FINDINGS: &[KnownFinding] = &[
     // Transactions.
     row(Finding("G1a"), Maelstrom, "G1a"),
     row(Finding("G1b"), Maelstrom, "G1b"),
-    row(Finding("internal"), Maelstrom, "internals"),
+    row(Finding("internal"), Maelstrom, "internal inconsistencies"),
     row(Finding("future-read"), Maelstrom, "future reads"),
     row(Finding("misordered-append"), Workbench, "misordered appends"),
     row(Finding("duplicate-elements"), Maelstrom, "duplicate elements"),
@@ -101,7 +101,7 @@ pub const FINDINGS: &[KnownFinding] = &[
     row(Finding("diverged"), Workbench, "diverged nodes"),
     row(Finding("empty-transaction-graph"), Maelstrom, "empty transaction graphs"),
     row(Finding("cycle-search-timeout"), Maelstrom, "cycle search timeouts"),
-    row(Finding("never-shown"), Workbench, "never showns"),
+    row(Finding("never-shown"), Workbench, "writes that a node never showed"),
     row(Finding("unexplained-reads"), Strict, "unexplained reads"),
     row(Finding("contradiction"), Maelstrom, "contradictions"),
     // Cycles of transactions.
