@@ -13,8 +13,7 @@ use world::network::faults::{MessageFault, MessagePlace};
 use world::network::hold::Hold;
 use world::network::partition::Partition;
 use world::plan::generator::Assignment;
-use world::plan::node_faults::NodeFault;
-use world::plan::step::{Action, Step};
+use world::plan::step::{Action, NodeFault, Step};
 use world::record::outages::Verb;
 use world::time::Time;
 

@@ -154,8 +154,7 @@ mod tests {
 
     #[test]
     fn a_saved_scenario_orders_its_keys_regardless_of_their_groups() {
-        let flags =
-            "-w lin-kv --no-cas --recovery-time 2 --liveness 5 --fifo --separate-saves --loss 0.1";
+        let flags = "-w lin-kv --node-count 3 --no-cas --recovery-time 2 --liveness 5 --fifo --separate-saves --loss 0.1";
         let settings = flags.parse::<Options>().unwrap().settings(7);
         let keys: Vec<String> = settings.into_iter().map(|(key, _)| key).collect();
         assert_eq!(

@@ -8,19 +8,20 @@ use crate::custom::registry;
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-struct Keys {
+struct WorkloadKeys {
     workload: String,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_custom_workload: bool,
 }
 
 pub fn serialize<S: Serializer>(workload: &AnyWorkload, serializer: S) -> Result<S::Ok, S::Error> {
-    Keys { workload: workload.name().to_owned(), is_custom_workload: workload.is_custom() }
+    WorkloadKeys { workload: workload.name().to_owned(), is_custom_workload: workload.is_custom() }
         .serialize(serializer)
 }
 
 pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<AnyWorkload, D::Error> {
-    let Keys { workload: name, is_custom_workload } = Keys::deserialize(deserializer)?;
+    let WorkloadKeys { workload: name, is_custom_workload } =
+        WorkloadKeys::deserialize(deserializer)?;
     if !is_custom_workload {
         return WorkloadKind::deserialize(name.into_deserializer()).map(AnyWorkload::BuiltIn);
     }

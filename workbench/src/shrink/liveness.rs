@@ -10,8 +10,7 @@ use std::time::Duration;
 
 use world::checker::Finding;
 use world::plan::generator::Assignment;
-use world::plan::node_faults::NodeFault;
-use world::plan::step::{Action, Step, StepKind};
+use world::plan::step::{Action, NodeFault, Step, StepKind};
 use world::record::history::{History, Value};
 use world::record::liveness::probes;
 use world::record::membership::MembershipHistory;

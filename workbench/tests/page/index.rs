@@ -188,7 +188,7 @@ fn a_folder_that_cannot_be_read_is_listed_and_says_why() {
     let rows = rows(&page);
     let verdicts: Vec<&str> = rows.iter().map(|row| row[0].as_str()).collect();
     let expected = [
-        "! Unreadable sweep.json cannot be read: unknown variant `chess`",
+        "! Unreadable sweep.json cannot be read: missing field `introduction`",
         "! No verdict It is still running, or was killed.",
         "✓ Valid summary.json cannot be read: ",
         "✓ Valid It has no summary.json",

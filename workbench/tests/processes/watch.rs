@@ -151,8 +151,11 @@ impl Watch {
         Watch { running, folder, address, token }
     }
 
+    /// Replaces the source atomically, because a build may be reading it.
     pub fn save(&self, source: &str) {
-        fs::write(self.folder.join("my-stage/src/lib.rs"), source).expect("a file");
+        let new = self.folder.join("new");
+        fs::write(&new, source).expect("a file");
+        fs::rename(new, self.folder.join("my-stage/src/lib.rs")).expect("our file");
     }
 
     /// The body of the response to a GET of `path`.

@@ -84,7 +84,9 @@ fn describes(operation: &Operation, key: &Json, told: &Json, is_ok: bool) -> boo
         "write" => json!({ "write": argument[1] }),
         "cas" => json!({"cas": {"from": argument[1][0], "to": argument[1][1]}}),
         _ => match &operation.answer {
-            Some((_, Answer::One(Some(answer)))) => json!({ "read": answer[1] }),
+            Some((_, Answer::One(Some(answer)))) if answer.get(1).is_some() => {
+                json!({ "read": answer[1] })
+            }
             _ => json!("read-nothing"),
         },
     };

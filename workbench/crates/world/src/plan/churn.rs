@@ -24,9 +24,8 @@ use rand::seq::{IndexedRandom, SliceRandom};
 
 use super::Draw;
 use super::generator::Assignment;
-use super::node_faults::NodeFault;
 use super::scenario::Scenario;
-use super::step::{Action, Step};
+use super::step::{Action, NodeFault, Step};
 use crate::names::NodeNames;
 use crate::network::partition::Partition;
 use crate::random;

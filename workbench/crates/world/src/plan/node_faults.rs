@@ -7,20 +7,10 @@ use rand::rngs::StdRng;
 use rand::seq::index::sample;
 
 use super::nemesis::gap;
-use super::step::{Action, Step};
+use super::step::{Action, NodeFault, Step};
 use crate::random;
 use crate::record::outages::{OutageKind, Verb};
 use crate::time::Time;
-
-/// A step that kills, starts, pauses or resumes some nodes. Nodes in the wrong state are skipped: for example, starting
-/// a node that is already running does nothing.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NodeFault {
-    /// What happens to the nodes.
-    pub verb: Verb,
-    /// The indices of the nodes, in ascending order.
-    pub nodes: Vec<usize>,
-}
 
 /// A nemesis (a fault injector) that follows Jepsen's rules. It alternates between killing some nodes and starting all
 /// nodes. Independently, it alternates between pausing some nodes and resuming all nodes. If both kinds of outage are

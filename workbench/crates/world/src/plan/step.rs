@@ -3,7 +3,6 @@
 use serde_json::Value as Json;
 
 use super::generator::{Assignment, ScheduledOperation};
-use super::node_faults::NodeFault;
 use crate::clock::ClockChange;
 use crate::membership::Reconfiguration;
 use crate::names::NodeNames;
@@ -46,6 +45,16 @@ pub enum Action {
     Hold(Hold),
     /// The cluster is asked for a new set of members.
     Reconfigure(Reconfiguration),
+}
+
+/// A step that kills, starts, pauses or resumes some nodes. Nodes in the wrong state are skipped: for example, starting
+/// a node that is already running does nothing.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NodeFault {
+    /// What happens to the nodes.
+    pub verb: Verb,
+    /// The indices of the nodes, in ascending order.
+    pub nodes: Vec<usize>,
 }
 
 /// What a step is about. A step that ends a fault has the kind of that fault, so a heal is a `Partition`.

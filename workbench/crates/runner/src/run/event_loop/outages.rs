@@ -7,7 +7,7 @@ use tokio::time::Instant;
 use world::compact::CollectCompact;
 use world::error::FailureCause;
 use world::network::Envelope;
-use world::plan::node_faults::NodeFault;
+use world::plan::step::NodeFault;
 use world::record::faults::InjectedFault;
 use world::record::journal::Fate;
 use world::record::outages::{OutageKind, Verb};

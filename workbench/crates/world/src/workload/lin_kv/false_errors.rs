@@ -18,7 +18,7 @@ use crate::text::counted;
 use crate::workload::checks::{Check, Priority};
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::imported::Notation;
-use crate::workload::{CheckedWorkload, Explanation, Input, WorkloadResults};
+use crate::workload::{CheckedWorkload, Explanation, Input};
 
 pub(super) fn add(results: LinKvResults, keys: &KeyHistories, input: &Input) -> CheckedWorkload {
     // Skip keys that aren't linearizable. A false error on such a key is only a symptom of that violation.

@@ -17,7 +17,7 @@ use self::check::{check_keys, errors};
 use self::client::KeySession;
 pub use self::imported::check_imported;
 use super::CheckedWorkload;
-use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
+use super::{Input, Session, SessionOptions, Workload};
 use crate::checker::linearizability::default_step_limit;
 use crate::compact::CollectCompact;
 use crate::json::fields::Fields;

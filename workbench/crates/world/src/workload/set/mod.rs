@@ -17,7 +17,7 @@ pub use self::client::{ValueOperation, ValuesWorkload};
 pub use self::explain::copies::SentCopy;
 pub use self::explain::{MissingOn, MissingValue, NodeAt, Proof};
 use super::CheckedWorkload;
-use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
+use super::{Input, Session, SessionOptions, Workload};
 use crate::checker::Verdict;
 use crate::json::value::JsonValue;
 use crate::record::history::{History, Value};

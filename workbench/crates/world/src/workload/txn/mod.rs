@@ -17,7 +17,7 @@ pub use self::imported::check_imported;
 pub use self::model::Model;
 use self::objects::Objects;
 use super::CheckedWorkload;
-use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
+use super::{Input, Session, SessionOptions, Workload};
 use crate::edn::Edn;
 use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
