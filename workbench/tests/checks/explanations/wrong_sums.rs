@@ -202,21 +202,21 @@ fn a_read_that_is_executed_after_its_retry_is_not_the_last_read() {
 }
 
 #[test]
-fn an_altered_sum_is_compared_with_the_nearest_of_the_nodes_reads() {
+fn no_read_is_blamed_if_the_node_has_read_several_values() {
     let (run, stored) = stores_2_and_then_3(1);
     let reads = service_call(5, "n1", 30_000, read_sum(), holds(2))
         + &service_call(7, "n1", 30_001, read_sum(), holds(3));
     let text = explanation_text(&run, &(stored + &reads));
-    assert!(text.contains("n1 had read 2") && text.contains("but returned 1"), "{text}");
+    assert!(text.contains("final read") && !text.contains("had read"), "{text}");
 }
 
 #[test]
-fn an_unread_key_is_named_although_other_unread_keys_are_no_part_of_the_sum() {
+fn no_key_is_blamed_for_not_being_read() {
     let (run, stored) = stores_2_and_then_3(0);
     let others = service_call(5, "n0", 22, write("sync-n0", 77), done())
         + &service_call(7, "n1", 30_000, json!({"type": "read", "key": "n1"}), none());
     let text = explanation_text(&run, &(stored + &others));
-    assert!(text.contains("never read \"sum\"") && !text.contains("sync-n0"), "{text}");
+    assert!(text.contains("final read") && !text.contains("sync-n0"), "{text}");
 }
 
 /// n0 and n1 both add 1. n1 then overwrites n0's add, or ignores that its `cas` failed.
@@ -429,7 +429,10 @@ fn no_node_is_blamed_if_two_could_be_the_cause() {
     add(&mut run, 20, 2, 2);
     final_read(&mut run, 1, 2);
     let words = explanation_text(&run, "");
-    assert!(words.contains("the messages do not show why"), "{words}");
+    assert!(
+        words.contains("final read") && !words.contains("n0") && !words.contains("n2"),
+        "{words}"
+    );
 }
 
 #[test]
@@ -614,7 +617,6 @@ fn every_clue_has_its_sentence() {
             "since": ms(2)}),
         json!({"clue": "stale", "service": "seq-kv", "key": "\"sum\"", "value": 1, "at": ms(1), "wrote": true,
             "newest": 2, "since": ms(2)}),
-        json!({"clue": "left-out", "service": "seq-kv", "key": "\"n2\"", "value": 3, "since": ms(2)}),
         json!({"clue": "went-back", "value": 9, "at": ms(2)}),
         json!({"clue": "cut-off", "node": node, "last": ms(1), "sum": 3, "at": ms(2)}),
         json!({"clue": "cut-off", "node": node, "sum": 3, "at": ms(2)}),

@@ -318,17 +318,6 @@ fn is_true(
                 && newest != value
                 && (newest, since) == (number("newest"), number("since"))
         }
-        "left-out" => {
-            let asked = facts.messages.iter().any(|sent| {
-                let key = sent.body["key"].to_string();
-                sent.src == reader
-                    && sent.dest == text("service")
-                    && sent.body["type"] != "write"
-                    && key == text("key")
-            });
-            let (newest, _, since) = held(text("service"), text("key"), answered, None);
-            !asked && (newest, since) == (number("value"), number("since"))
-        }
         "went-back" => {
             let is_it = facts.of("read").any(|read| {
                 let Some((at, Answer::One(Some(answer)))) = &read.answer else { return false };
@@ -359,7 +348,7 @@ fn sentences(program: Program, flags: &str) -> Vec<String> {
 fn no_lost_update_is_reported_if_each_node_has_its_own_key() {
     let left_out = sentences(Program::of::<KeyPerNode<1>>(), "");
     let is_about = |words: &str| left_out.iter().any(|line| line.contains(words));
-    assert!(is_about("never read \"n2\" from seq-kv"), "{left_out:#?}");
+    assert!(is_about("final read"), "{left_out:#?}");
     assert!(!is_about("was lost") && !is_about("had written nothing"), "{left_out:#?}");
 
     let stale = sentences(Program::of::<KeyPerNode<0>>(), "");

@@ -49,7 +49,6 @@ fn an_add_that_a_duplicated_cas_doubled_is_explained() {
         lines.iter().any(|line| line.contains("error 22") && line.ends_with(" twice")),
         "{lines:#?}"
     );
-    assert!(!lines.iter().any(|line| line.contains("do not show why")), "{lines:#?}");
 }
 
 #[test]

@@ -63,12 +63,6 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
     fn described_outages(&self) -> Vec<Time> {
         vec![]
     }
-
-    /// Whether the last sentence from `in_words` says that no cause was found. That sentence is removed if notes about
-    /// a cause are added later.
-    fn reports_no_cause(&self) -> bool {
-        false
-    }
 }
 
 /// A violation, with notes about its causes. The notes appear in the paragraph, but not in the JSON.
@@ -90,9 +84,6 @@ impl Explained {
     /// Describes the violation and its causes. `partitions` are the run's network partitions.
     pub fn in_words(&self, partitions: &[PartitionRecord]) -> Paragraph {
         let mut paragraph = self.reason.in_words(partitions);
-        if self.reason.reports_no_cause() && !self.notes.is_empty() {
-            paragraph.lines.pop();
-        }
         paragraph.lines.extend(self.notes.iter().cloned());
         paragraph.at = self.at.unwrap_or(paragraph.at);
         paragraph

@@ -140,17 +140,6 @@ pub enum Clue {
         /// When the current value was written.
         since: Time,
     },
-    /// The reader read other keys of a service, but never this one.
-    LeftOut {
-        /// The service.
-        service: String,
-        /// The key, as JSON.
-        key: String,
-        /// The key's value.
-        value: i64,
-        /// When that value was written.
-        since: Time,
-    },
     /// The reader had returned a larger sum earlier, although the counter was never decremented.
     WentBack {
         /// The earlier sum.
@@ -184,7 +173,7 @@ impl Clue {
             | Clue::Stale { at, .. }
             | Clue::WentBack { at, .. }
             | Clue::CutOff { at, .. } => Some(*at),
-            Clue::Dropped { sent: at, .. } | Clue::LeftOut { since: at, .. } => Some(*at),
+            Clue::Dropped { sent: at, .. } => Some(*at),
             Clue::Disregarded { .. } | Clue::Miscounted { .. } => None,
         }
     }
@@ -201,7 +190,6 @@ impl Clue {
             | Clue::Dropped { delta, .. } => i128::from(*delta),
             Clue::ToldTwice { delta, .. } => -i128::from(*delta),
             Clue::Disregarded { off, .. } | Clue::Miscounted { off, .. } => -i128::from(*off),
-            Clue::LeftOut { value, .. } => i128::from(*value),
             Clue::CutOff { sum, .. } => i128::from(*sum),
             Clue::WentBack { .. } => 0,
         }

@@ -37,14 +37,7 @@ impl Reason for WrongRead {
         if *more_clues > 0 {
             paragraph.line(format!("and {more_clues} more like these"));
         }
-        if clues.is_empty() {
-            paragraph.line("the messages do not show why".to_owned());
-        }
         paragraph
-    }
-
-    fn reports_no_cause(&self) -> bool {
-        self.clues.is_empty()
     }
 
     /// The nodes that returned the wrong sum, plus any node whose adds were lost or miscounted.
@@ -138,12 +131,6 @@ impl Clue {
                 format!(
                     "{reader}'s {access} {key} in {service}, at {at}, was {value}; the key has held \
                      {newest} since {since}"
-                )
-            }
-            Clue::LeftOut { service, key, value, since } => {
-                let key = cut(key, ID);
-                format!(
-                    "{reader} never read {key} from {service}, which has held {value} since {since}"
                 )
             }
             Clue::WentBack { value, at } => {

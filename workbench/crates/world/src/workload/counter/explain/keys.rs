@@ -2,7 +2,7 @@
 //! The "reader" is the node that returned a wrong sum.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::{iter, mem};
+use std::iter;
 
 use super::adds::{Add, Adds};
 use super::clue::Clue;
@@ -15,20 +15,14 @@ use crate::workload::causes::duplicated_cas::DuplicatedCas;
 use crate::workload::causes::service_requests::{Done, ServiceKey, ServiceRequest};
 use crate::workload::counter::check::WrongSum;
 
-/// How many different sums of a node's reads are compared with its answer.
-const MAX_SUMS: usize = 1_000;
-
 /// The history of every key in every service.
 #[derive(Default)]
 pub struct Keys {
     keys: BTreeMap<ServiceKey, CountedKey>,
     /// The values that each node saw, by key.
     known: BTreeMap<String, BTreeMap<ServiceKey, Vec<KnownNumber>>>,
-    /// The keys that each node tried to read or `cas`, successfully or not.
-    requested: BTreeSet<(String, ServiceKey)>,
-    /// The key that each node may have tried to change, by the time of its request. Every request counts, except a read
-    /// that was answered.
-    attempts: BTreeMap<String, BTreeMap<Time, ServiceKey>>,
+    /// The keys that some node tried to read or `cas`, successfully or not.
+    requested: BTreeSet<ServiceKey>,
     /// Each node's writes, in order.
     changes: BTreeMap<String, Vec<KeyChange>>,
     /// The service and the time of each rejected `cas`, by node.
@@ -116,10 +110,7 @@ impl Keys {
                 request;
             let replied = replied.filter(|_| is_first_reply);
             if !is_write {
-                keys.requested.insert((node.clone(), key.clone()));
-            }
-            if done != Done::Read {
-                keys.attempts.entry(node.clone()).or_default().insert(sent, key.clone());
+                keys.requested.insert(key.clone());
             }
             // A key that does not exist counts as zero.
             let value = value.as_ref().map_or(Some(0), JsonValue::parse);
@@ -142,9 +133,11 @@ impl Keys {
         keys
     }
 
-    /// Infers which values the reader added up. Prefers *fresh* values, which it read while handling the client's request,
-    /// and among them those whose sum is nearest to its answer. If there are none, uses the last value that it saw in each key.
-    /// Returns `None` if there are no values or too many combinations, or if any value is not a number.
+    /// The values that the reader added up: the *fresh* ones, which it read while handling the client's request. If there
+    /// are none, it is the last value that the reader saw in each key.
+    ///
+    /// Returns `None` if there are no values, or if one is not a number. So it does if a key has several fresh values,
+    /// because the messages don't show which of them was for this client.
     pub fn view(&self, wrong: &WrongSum) -> Option<ReaderView<'_>> {
         let (invoked, answered) = (wrong.invocation.time, wrong.completion.time);
         let is_fresh = |known: &KnownNumber| !known.wrote && known.sent >= invoked;
@@ -153,30 +146,18 @@ impl Keys {
             let values = values.iter().copied().filter(|known| known.replied <= answered);
             // A read that timed out may be answered after its retry, so go by the time of the request.
             let Some(last) = values.clone().max_by_key(|known| known.sent) else { continue };
-            // A node may read for several clients at once, so any fresh value may be the one for this client.
             seen.push((key, last, values.filter(is_fresh)));
         }
         let any_fresh = seen.iter().any(|(_, last, _)| is_fresh(last));
         seen.retain(|(_, last, _)| !any_fresh || is_fresh(last));
 
-        // Each sum that one value from each key can make, with those values.
-        let mut sums = BTreeMap::from([(0_i128, vec![])]);
-        for (key, last, fresh) in seen {
-            let mut choices = BTreeMap::new();
-            for known in iter::once(last).chain(fresh) {
-                choices.insert(known.value?, known);
-            }
-            for (sum, keys) in mem::take(&mut sums) {
-                for (&value, &known) in &choices {
-                    let keys = [&keys[..], &[(key, known, value)]].concat();
-                    sums.insert(sum + i128::from(value), keys);
-                }
-            }
-            if sums.len() > MAX_SUMS {
+        let mut keys = vec![];
+        for (key, last, mut fresh) in seen {
+            if fresh.any(|known| known.value != last.value) {
                 return None;
             }
+            keys.push((key, last, last.value?));
         }
-        let (_, keys) = sums.into_iter().min_by_key(|(sum, _)| sum.abs_diff(wrong.value.into()))?;
         (!keys.is_empty()).then_some(ReaderView { keys, answered })
     }
 
@@ -205,38 +186,7 @@ impl Keys {
         if changes().next().is_none() || changes().any(|change| change.is_blind) {
             return BTreeSet::new();
         }
-        let requested: BTreeSet<_> = self.requested.iter().map(|(_, key)| key).collect_compact();
-        self.keys.keys().filter(|key| !requested.contains(key)).collect_compact()
-    }
-
-    /// A clue for each key that seems to hold adds, and that `reader` never read although it read other keys of that
-    /// service.
-    pub fn unread(&self, reader: &str, view: &ReaderView, adds: &Adds) -> Vec<Clue> {
-        let sync_keys = self.sync_keys(view);
-        let is_unread = |key: &ServiceKey| {
-            !self.requested.contains(&(reader.to_owned(), key.clone()))
-                && !view.contains(key)
-                && !sync_keys.contains(key)
-                && view.keys.iter().any(|(other, ..)| other.0 == key.0)
-        };
-        let unread = self.keys.iter().filter(|(key, _)| is_unread(key));
-        let held = unread.filter_map(|(key, held)| {
-            let held = held.at(view.answered).filter(|held| self.ends_add(key, held, adds))?;
-            let (service, name) = (key.0.clone(), key.1.to_string());
-            let value = held.value.filter(|value| *value != 0)?;
-            Some(Clue::LeftOut { service, key: name, value, since: held.since })
-        });
-        held.collect()
-    }
-
-    /// Whether this write came during an add, and `key` was the last that its node tried to change before acknowledging.
-    /// Nodes also write keys just to make their reads fresh, but usually outside an add, or before they store it.
-    fn ends_add(&self, key: &ServiceKey, write: &HeldNumber, adds: &Adds) -> bool {
-        let last_key =
-            |time: Time| Some(self.attempts.get(&write.by)?.range(..=time).next_back()?.1);
-        let adds = adds.get(write.by.as_str()).into_iter().flatten();
-        let mut open = adds.filter(|add| add.is_open(write.since, write.since));
-        open.any(|add| add.acknowledged.and_then(last_key) == Some(key))
+        self.keys.keys().filter(|key| !self.requested.contains(key)).collect_compact()
     }
 
     /// Finds clues to why the keys in `view` don't hold the total that clients added.

@@ -188,18 +188,10 @@ impl<'a> Trail<'a> {
         let miscounted = self.keys.miscounted(view, &self.adds);
         let mut lost_updates = miscounted.clone();
         lost_updates.retain(|clue| matches!(clue, Clue::Overwritten { .. }));
-        // An unread key may equal the shortfall by chance. So don't blame it if an update was overwritten, or if the
-        // node doesn't return what it read, as when it keeps its own total in memory.
-        let unread = match lost_updates.is_empty() && altered.is_empty() {
-            true => self.keys.unread(&wrong.node, view, &self.adds),
-            false => vec![],
-        };
 
-        let combinations: [&[&[Clue]]; 8] = [
+        let combinations: [&[&[Clue]]; 6] = [
             &[&altered],
             &[&stale],
-            &[&unread],
-            &[&unread, &stale],
             &[&miscounted],
             &[&miscounted, &stale],
             &[&altered, &stale],
