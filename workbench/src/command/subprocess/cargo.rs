@@ -10,6 +10,22 @@ use world::error::Error;
 
 use super::child::{self, Finished};
 
+/// The verbs of cargo's status lines. A status with another verb stays in the output, which does no harm.
+const VERBS: &[&str] = &[
+    "Adding",
+    "Blocking",
+    "Checking",
+    "Compiling",
+    "Downloaded",
+    "Downloading",
+    "Executable",
+    "Finished",
+    "Locking",
+    "Removing",
+    "Running",
+    "Updating",
+];
+
 /// Cargo aligns the verb of a status line so that it ends in this column.
 const VERB_COLUMNS: usize = 12;
 
@@ -30,12 +46,7 @@ pub async fn run(command: &mut Command, on_status: &dyn Fn(&str)) -> Result<Fini
 fn status_in(line: &str) -> Option<String> {
     let line = strip_str(line).to_string();
     let (start, rest) = line.split_at_checked(VERB_COLUMNS)?;
-    let verb = start.trim_start();
-    // The compiler's notes are indented too, but by so much that only a shorter word could end in that column.
-    let is_verb = verb.len() > 3
-        && verb.starts_with(char::is_uppercase)
-        && verb.chars().all(char::is_alphabetic);
-    (is_verb && start.starts_with(' ') && rest.starts_with(' ')).then(|| line.trim().to_owned())
+    (VERBS.contains(&start.trim_start()) && rest.starts_with(' ')).then(|| line.trim().to_owned())
 }
 
 #[cfg(test)]
@@ -46,7 +57,7 @@ mod tests {
     fn a_status_is_recognised_in_colour_but_not_in_the_compilers_messages() {
         let status = status_in("\x1b[1m\x1b[92m   Compiling\x1b[0m tokio v1.54.1\n");
         assert_eq!(status.as_deref(), Some("Compiling tokio v1.54.1"));
-        for line in ["warning: unused import", "12 |     Foo { a }", "          If you", ""] {
+        for line in ["warning: unused import", "12 |     Foo { a }", "  Permission denied", ""] {
             assert_eq!(status_in(line), None, "{line}");
         }
     }
