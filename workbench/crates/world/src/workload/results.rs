@@ -25,6 +25,7 @@ use crate::checker::{
     Target, Targets, Unreachable, Verdict, availability, exceptions, net, stats, targets,
 };
 use crate::edn::Edn;
+use crate::error_code::ErrorCode;
 use crate::names::NodeNames;
 use crate::record::classification::{Purpose, operations_for};
 use crate::record::history::History;
@@ -88,6 +89,11 @@ pub trait WorkloadResults: Any + fmt::Debug + Send + Sync {
     /// How many logs the run used, in a workload that has logs.
     fn logs(&self) -> usize {
         0
+    }
+
+    /// Whether this error may be the correct answer to an operation of this kind.
+    fn may_answer_with(&self, _kind: &str, _error: ErrorCode) -> bool {
+        false
     }
 
     /// `:workload` in `results.edn`, with Maelstrom's keys.

@@ -9,7 +9,6 @@ use super::failures;
 use super::silence::Silence;
 use crate::checker::unreachable::{FailedOperation, failed_operations};
 use crate::checker::{Finding, Verdict, targets};
-use crate::error_code::ErrorCode;
 use crate::names::NodeNames;
 use crate::record::classification::{Purpose, operations_for};
 use crate::record::history::{Failure, History, Process};
@@ -61,6 +60,11 @@ impl FailureReasons {
         let excuses_outages = results.stats.unreachable.is_excused;
         let mut unexcused: Vec<_> =
             failed.iter().filter(|failed| !(excuses_outages && failed.is_unreachable)).collect();
+        // If an error may be the correct answer to its request, any other failure is a better example.
+        let may_be_correct = |failed: &FailedOperation| {
+            let code = failed.failure.code();
+            code.is_some_and(|code| results.workload.may_answer_with(failed.invoked.f, code))
+        };
         if !unexcused.iter().all(|failed| may_be_correct(failed)) {
             unexcused.retain(|failed| !may_be_correct(failed));
         }
@@ -146,15 +150,6 @@ fn last_phases(history: &History, has_violation: bool) -> &'static [Purpose] {
     } else {
         &[Purpose::Final, Purpose::ServingProbe]
     }
-}
-
-/// Whether the error may be the correct answer to its request. Any other failure is then a better example.
-fn may_be_correct(failed: &FailedOperation) -> bool {
-    matches!(
-        (failed.invoked.f, failed.failure.code()),
-        ("read" | "cas", Some(ErrorCode::KeyDoesNotExist))
-            | ("cas", Some(ErrorCode::PreconditionFailed))
-    )
 }
 
 fn first_index(failures: &[&FailedOperation]) -> Option<usize> {

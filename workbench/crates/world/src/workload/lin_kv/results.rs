@@ -6,6 +6,7 @@ use super::check::LinKvResults;
 use super::explain::explain;
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
+use crate::error_code::ErrorCode;
 use crate::names::NodeNames;
 use crate::record::history::History;
 use crate::text::{counted, listed};
@@ -19,6 +20,13 @@ impl LinKvResults {
 }
 
 impl WorkloadResults for LinKvResults {
+    fn may_answer_with(&self, kind: &str, error: ErrorCode) -> bool {
+        matches!(
+            (kind, error),
+            ("read" | "cas", ErrorCode::KeyDoesNotExist) | ("cas", ErrorCode::PreconditionFailed)
+        )
+    }
+
     fn verdict(&self) -> Verdict {
         Verdict::merge(self.keys.values().map(|key| key.verdict))
     }
