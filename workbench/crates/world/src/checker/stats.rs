@@ -137,5 +137,7 @@ fn common_words(one: &str, other: &str) -> String {
     let gap = one.iter().position(|word| *word == "…");
     let (start, end) = gap.map_or((start, end), |gap| (start.min(gap), end.max(gap + 1)));
     let text = [&one[..start], &["…"], &one[end..]].concat().join(" ");
-    if text.trim() == "…" { String::new() } else { text }
+    // A single common word, such as "the", is a coincidence.
+    let common = text.split(' ').filter(|word| *word != "…").count();
+    if common < 2 { String::new() } else { text }
 }

@@ -29,6 +29,9 @@ const MAX_OUTAGES: usize = 3;
 /// Maelstrom takes about this long to send its first request after the set-up. The workbench sends it at once.
 const MAELSTROMS_FIRST_REQUEST: Time = Time::from_millis(10);
 
+/// An error after this time doesn't show that a node was still starting.
+const START_UP: Time = Time::from_millis(100);
+
 const DIRECTLY_AFTER_INIT: &str = "that was directly after the set-up: a node must be ready once it has sent \
                                    init_ok. Maelstrom waits a few milliseconds, which can hide this";
 
@@ -111,7 +114,9 @@ pub(super) fn explain(
 
 /// Whether the request came directly after the set-up, and its node seems not to have been ready yet.
 fn is_during_start_up(failed: &FailedOperation, history: &History) -> bool {
-    if failed.invoked.time > MAELSTROMS_FIRST_REQUEST || failed.is_unreachable {
+    // A node that isn't ready rejects a request at once, or ignores it.
+    let has_waited = failed.failure.code().is_some() && failed.at > START_UP;
+    if failed.invoked.time > MAELSTROMS_FIRST_REQUEST || failed.is_unreachable || has_waited {
         return false;
     }
     // A crash has a cause of its own, which its error quotes.
