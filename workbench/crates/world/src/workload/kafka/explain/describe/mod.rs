@@ -15,7 +15,7 @@ use super::{Answered, BrokenLog, LogAnswer};
 use crate::json::value::JsonValue;
 use crate::record::history::Value;
 use crate::record::partitions::PartitionRecord;
-use crate::text::{ID, cut, distinct_names, joined};
+use crate::text::{ID, cut, cut_apart, distinct_names, joined};
 use crate::time::Time;
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::kafka::check::anomaly::noun;
@@ -242,7 +242,8 @@ impl Overwrite {
     /// Describes the overwrite in a sentence.
     pub fn in_words(&self) -> String {
         let Overwrite { node, service, key, wrote, at, value, by, by_at } = self;
-        let [key, wrote, value] = [key, wrote, value].map(|value| cut(value, ID));
+        let key = cut(key, ID);
+        let [wrote, value] = cut_apart([wrote, value], ID);
         format!(
             "{node} wrote {wrote} to {key} in {service} at {at}, overwriting the {value} that {by} had written at \
              {by_at}"
