@@ -175,7 +175,7 @@ impl CheckArguments {
 /// The history in `folder`, if Jepsen or another tool has written that folder.
 fn jepsen_history(folder: &Path) -> Option<PathBuf> {
     let is_ours = Store::folder(folder).has("run.json");
-    let names = ["history.edn", "history.edn.gz"];
+    let names = ["history.edn", "history.edn.gz", "jepsen.log"];
     names.into_iter().map(|name| folder.join(name)).find(|file| !is_ours && file.is_file())
 }
 
