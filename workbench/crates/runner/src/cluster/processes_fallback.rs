@@ -17,6 +17,10 @@ use self::usage::Usage;
 use super::recent_lines::Pending;
 use super::{Backlogged, NodeEvent};
 
+pub(super) mod open_files {
+    pub fn raise_limit(_needed: u64) {}
+}
+
 pub mod usage {
     pub type Usage = std::convert::Infallible;
 

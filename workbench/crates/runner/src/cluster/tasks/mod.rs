@@ -50,6 +50,7 @@ use self::ports::Wiring;
 pub use self::program::Program;
 use self::recorder::Recorder;
 pub use self::shared_static::Static;
+use super::processes::open_files;
 use super::{Backlogged, NodeEvent, RESTARTED, max_messages_at_once};
 use crate::cluster::disk_usage::DiskUsage;
 use crate::cluster::watchdog::Watchdog;
@@ -98,6 +99,11 @@ impl Tasks {
         let (recorder, states) = (Recorder::default(), Recorder::default());
         let claims = Arc::<Mutex<ClaimLog>>::default();
         let stdout = Arc::<Mutex<InvalidOutputLog>>::default();
+
+        if logs.is_some() {
+            // Each node keeps its log open.
+            open_files::raise_limit(names.count() as u64 + 128);
+        }
 
         let mut nodes = vec![];
         for (index, name) in names.iter().enumerate() {
