@@ -353,6 +353,9 @@ impl Processes {
                 {
                     self.loads[node].messages += 1;
                 }
+                if let NodeEvent::Message { node, message } = &event {
+                    self.nodes[*node].input.answer(&message.dest);
+                }
                 event
             }
             // The channel is closed, so the run is over and no event will come.
@@ -371,7 +374,7 @@ impl Processes {
         self.activity.lock().delivered(node, id);
         self.loads[node].messages += 1;
         let NodeProcess { stdin, backlogged, input, .. } = &mut self.nodes[node];
-        input.push(line.trim_end(), is_from_client);
+        input.push(line.trim_end(), is_from_client.then_some(&src));
         let waiting = backlogged.fetch_add(line.len(), Ordering::Relaxed) + line.len();
         // If stdin is closed, the node is exiting, and a separate event reports that.
         if stdin.send(line).is_ok() && waiting > MAX_BACKLOG_BYTES {

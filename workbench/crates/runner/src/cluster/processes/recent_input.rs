@@ -1,6 +1,6 @@
 //! The last lines that were sent to a process. They are shown to the user if the process exits.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use world::text::truncate;
 
@@ -11,17 +11,20 @@ const COMMON_LINE_LIMIT: usize = 64 * 1024;
 pub struct RecentInput {
     /// Oldest first.
     lines: VecDeque<Line>,
-    /// The last client request that was dropped from `lines`.
-    earlier_request: Option<Line>,
+    /// Each client's latest request, until the process sends that client a message.
+    unanswered: BTreeMap<String, Line>,
+    /// How many lines have been sent.
+    sent: u64,
     /// The size of the first long line, and the number of lines sent after it. See [`COMMON_LINE_LIMIT`].
     first_long_line: Option<(usize, usize)>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Line {
+    /// The line's position in the process's input.
+    number: u64,
     bytes: usize,
     start: String,
-    is_from_client: bool,
 }
 
 impl Line {
@@ -37,17 +40,18 @@ impl RecentInput {
     /// A long line is blamed for an exit only if fewer than this many lines were sent after it.
     const LINES_UNTIL_SURVIVED: usize = 32;
 
-    /// Adds a line, without its newline.
-    pub fn push(&mut self, line: &str, is_from_client: bool) {
+    /// Adds a line, without its newline. `client` is the sender's name, if the sender is a client.
+    pub fn push(&mut self, line: &str, client: Option<&str>) {
         if self.lines.len() == RecentInput::MAX_LINES {
-            let oldest = self.lines.pop_front().filter(|line| line.is_from_client);
-            self.earlier_request = oldest.or(self.earlier_request.take());
+            self.lines.pop_front();
         }
-        self.lines.push_back(Line {
-            bytes: line.len(),
-            start: truncate(line, 200),
-            is_from_client,
-        });
+        let kept = Line { number: self.sent, bytes: line.len(), start: truncate(line, 200) };
+        self.sent += 1;
+        if let Some(client) = client {
+            self.unanswered.insert(client.to_owned(), kept.clone());
+        }
+        self.lines.push_back(kept);
+
         match &mut self.first_long_line {
             Some((_, later)) => *later += 1,
             None if line.len() >= COMMON_LINE_LIMIT => self.first_long_line = Some((line.len(), 0)),
@@ -55,17 +59,21 @@ impl RecentInput {
         }
     }
 
+    /// Notes that the process has sent a message to `recipient`.
+    pub fn answer(&mut self, recipient: &str) {
+        self.unanswered.remove(recipient);
+    }
+
     /// Describes the recent input for an exit report. Each paragraph starts with an empty line.
     pub fn describe(&self) -> String {
-        if self.lines.is_empty() {
-            return String::new();
-        }
+        let Some(first) = self.lines.front() else { return String::new() };
         let mut text = "\n\nThe last lines that were sent to its stdin:".to_owned();
         text.extend(self.lines.iter().map(Line::row));
-        if let Some(request) = &self.earlier_request
-            && !self.lines.iter().any(|line| line.is_from_client)
+        if let Some(request) = self.unanswered.values().min_by_key(|line| line.number)
+            && request.number < first.number
         {
-            text += &format!("\n\nBefore those, the last request from a client:{}", request.row());
+            text += "\n\nBefore those, the oldest request that it has not answered:";
+            text += &request.row();
         }
         if let Some((bytes, ..RecentInput::LINES_UNTIL_SURVIVED)) = self.first_long_line {
             text += &format!(
@@ -82,21 +90,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_request_is_shown_even_if_gossip_has_followed_it() {
+    fn the_oldest_unanswered_request_is_shown_whatever_has_followed_it() {
         let mut input = RecentInput::default();
-        input.push("request", true);
-        (0..5).for_each(|_| input.push("gossip", false));
-        assert!(input.describe().ends_with("from a client:\n  7 bytes: request"));
+        input.push("answered", Some("c1"));
+        input.push("request", Some("c3"));
+        input.answer("c1");
+        input.push("later", Some("c2"));
+        (0..5).for_each(|_| input.push("gossip", None));
+        assert!(input.describe().ends_with("not answered:\n  7 bytes: request"));
     }
 
     #[test]
     fn a_long_line_is_mentioned_until_the_process_has_survived_it() {
         let mut input = RecentInput::default();
-        input.push(&"x".repeat(70_000), false);
-        (0..5).for_each(|_| input.push("{}", false));
+        input.push(&"x".repeat(70_000), None);
+        (0..5).for_each(|_| input.push("{}", None));
         assert!(input.describe().contains("64 KiB or more (70000 bytes)"));
-        (0..RecentInput::LINES_UNTIL_SURVIVED).for_each(|_| input.push("{}", false));
-        input.push(&"x".repeat(80_000), false);
+        (0..RecentInput::LINES_UNTIL_SURVIVED).for_each(|_| input.push("{}", None));
+        input.push(&"x".repeat(80_000), None);
         let text = input.describe();
         assert!(
             text.contains("\n  2 bytes: {}\n  80000 bytes: xxx") && !text.contains("64 KiB"),
