@@ -82,7 +82,17 @@ impl FirstFailure {
         }
         // The book lists failures under these names. A headline without details already has the name.
         let failure = outcome.failure.as_ref().filter(|_| outcome.details().is_some());
-        failure.map(|failure| format!("Finding: {}\n", failure.name())).unwrap_or_default()
+        let finding = failure.map(|failure| format!("Finding: {}\n", failure.name()));
+
+        // A panic is often the cause of the finding.
+        let panic = match &outcome.panicked_at {
+            Some(location) => format!("A node panicked at {location}\n"),
+            None if outcome.has_finding(Finding::PANICS) => {
+                "A node panicked, or raised an exception.\n".to_owned()
+            }
+            None => String::new(),
+        };
+        panic + &finding.unwrap_or_default()
     }
 }
 

@@ -117,6 +117,7 @@ impl SeedOutcome {
             failure: FailureKind::of(results).map(SeedFailure::from),
             missed: missed.map(Target::in_words).collect(),
             findings,
+            panicked_at: None,
             operations: results.net.operations,
             ok: results.stats.total.ok,
             values: recording.propagation.values(),
@@ -149,6 +150,13 @@ impl SeedOutcome {
             ..SeedOutcome::default()
         }
     }
+}
+
+fn panic_location(logged: BTreeSet<LoggedProblem>) -> Option<String> {
+    logged.into_iter().find_map(|problem| match problem {
+        LoggedProblem::Panic(location) if !location.is_empty() => Some(location),
+        _ => None,
+    })
 }
 
 /// A run's findings, plus the marks that tell a sweep how to count the run.
@@ -248,7 +256,9 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
     let judged = drawn.plan(seed).and_then(|plan| {
         let settings = drawn.run_settings();
         let judge = move |run| {
-            SeedOutcome::of_simulation(seed, &drawn, run).with_logged(&logged_problems())
+            let logged = logged_problems();
+            let outcome = SeedOutcome::of_simulation(seed, &drawn, run).with_logged(&logged);
+            SeedOutcome { panicked_at: panic_location(logged), ..outcome }
         };
         let outcome =
             simulate(program.clone(), settings, plan, seed, Journal::counting(), None, judge)?;
