@@ -17,9 +17,13 @@ use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
 use crate::text::{ID, counted, cut, joined, listed};
+use crate::workload::explanation::abridged;
 use crate::workload::explanation::one_of_each_first;
 use crate::workload::imported::Notation;
 use crate::workload::{Explanation, Tile, WorkloadResults};
+
+/// How many pairs of a writer and a reader the summary lists.
+const MAX_NODE_PAIRS: usize = 4;
 
 impl TransactionResults {
     /// The examples of anomalies that deserve an explanation, in the order of `ranked`. A valid run has none.
@@ -334,9 +338,12 @@ impl WorkloadResults for TransactionResults {
                 format!("a key was read as null up to {staleness:.3} s after a write"),
             ));
         }
-        for (writer, reader) in &self.never_shown {
-            rows.push(("", format!("{reader} never returned a value written at {writer}")));
-        }
+        let pairs = self.never_shown.iter();
+        let pairs = pairs
+            .map(|(writer, reader)| format!("{reader} never returned a value written at {writer}"));
+        rows.extend(
+            abridged(pairs, MAX_NODE_PAIRS, "more such pair").into_iter().map(|row| ("", row)),
+        );
         rows
     }
 
