@@ -1,6 +1,7 @@
 //! Splits a JSON object into its fields, and keeps each value's text exactly as it was written.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::de::{Deserializer, MapAccess, Visitor};
@@ -17,7 +18,11 @@ pub struct Fields<'a> {
     /// Names, and the JSON texts of their values.
     fields: Vec<(Cow<'a, str>, &'a str)>,
     repeated: Option<String>,
+    /// The names after the first [`FEW_FIELDS`], so that a huge object isn't parsed in quadratic time.
+    later_names: BTreeSet<String>,
 }
+
+const FEW_FIELDS: usize = 32;
 
 impl<'a> Fields<'a> {
     /// Parses a JSON object. The error is a message for the user.
@@ -47,11 +52,14 @@ impl<'a> Fields<'a> {
     }
 
     fn preallocated() -> Fields<'a> {
-        Fields { fields: Vec::with_capacity(6), repeated: None }
+        Fields { fields: Vec::with_capacity(6), ..Fields::default() }
     }
 
     fn add(&mut self, name: Cow<'a, str>, value: &'a str) {
-        match self.fields.iter_mut().find(|(other, _)| *other == name) {
+        let is_many = self.fields.len() >= FEW_FIELDS;
+        let is_new_name = is_many && self.later_names.insert(name.to_string());
+        let searched = if is_new_name { FEW_FIELDS } else { self.fields.len() };
+        match self.fields[..searched].iter_mut().find(|(other, _)| *other == name) {
             Some((_, earlier)) => {
                 *earlier = value;
                 self.repeated.get_or_insert(name.into_owned());
