@@ -94,7 +94,7 @@ jobs:
       - uses: actions/checkout@v6
       - id: find
         run: |
-          names=$(for stage in $(make | sed -n 's/^Stages: //p'); do
+          names=$(for stage in $(make help | awk '/^Challenges that|^$/ { on = 0 } sub(/^Stages: /, "") { on = 1 } on'); do
             [ ! -e "book/stages/$stage/workload.rs" ] || continue
             grep -Eq "^$stage(_targets)? *=.*(kill|--no-cas)" workbench/challenges.mk || echo "$stage"
           done | jq --raw-input --null-input --compact-output '[inputs]')

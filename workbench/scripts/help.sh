@@ -1,19 +1,6 @@
 # Prints the help of `make`, or with `all`, the longer help of `make help`. It builds nothing, so it answers at once.
 set -eu
 
-# The stages are the challenges that have a crate, followed by the reader's own crates.
-challenges=$(sed -n 's/^\([a-z][a-z0-9-]*\)[[:blank:]]*=.*/\1/p' workbench/challenges.mk)
-folders=$({ ls -d -- */examples/simulate.rs || true; grep -l 'metadata\.stage' -- */Cargo.toml; } 2>/dev/null |
-    cut -d / -f 1 | LC_ALL=C sort)
-stages='' without_stage=''
-for name in $(printf '%s\n' "$challenges" "$folders" | awk '!seen[$0]++'); do
-    if [ -e "$name/Cargo.toml" ] || [ -e "book/stages/$name/Cargo.toml" ]; then
-        stages="$stages $name"
-    elif printf '%s\n' "$challenges" | grep -qFx -e "$name"; then
-        without_stage="$without_stage $name"
-    fi
-done
-
 cat <<'END'
 make run MODULE=broadcast-3c          run a stage as real processes and check it
 make simulate MODULE=broadcast-3c     simulate the same run in virtual time
@@ -29,18 +16,32 @@ make remove MODULE=mine               remove your stage
 make test                             run the quick tests, and check your stages
 make progress                         show how far your stages are in the course
 make book                             build the book
-make help                             list all other commands and variables
+make help                             list the stages, and all other commands
 
 Variables for run, simulate, sweep, compare, shrink, watch, lab and debug:
   CHALLENGE=broadcast-3c              use this challenge, not the stage's own
   SEED=1                              set the random seed, to reproduce a run
   FLAGS="--latency 100"               add flags (FLAGS=--help lists them)
-
 END
-echo "Stages:$stages"
-[ -z "$without_stage" ] || echo "Challenges that have no stage yet:$without_stage"
+[ "${1:-}" = all ] || exit 0
 
-[ "${1:-}" != all ] || cat <<'END'
+# The stages are the challenges that have a crate, followed by the reader's own crates.
+challenges=$(sed -n 's/^\([a-z][a-z0-9-]*\)[[:blank:]]*=.*/\1/p' workbench/challenges.mk)
+folders=$({ ls -d -- */examples/simulate.rs || true; grep -l 'metadata\.stage' -- */Cargo.toml; } 2>/dev/null |
+    cut -d / -f 1 | LC_ALL=C sort)
+stages='' without_stage=''
+for name in $(printf '%s\n' "$challenges" "$folders" | awk '!seen[$0]++'); do
+    if [ -e "$name/Cargo.toml" ] || [ -e "book/stages/$name/Cargo.toml" ]; then
+        stages="$stages $name"
+    elif printf '%s\n' "$challenges" | grep -qFx -e "$name"; then
+        without_stage="$without_stage $name"
+    fi
+done
+
+printf '\nStages:%s\n' "$stages" | fold -s -w 80
+[ -z "$without_stage" ] || echo "Challenges that have no stage yet:$without_stage" | fold -s -w 80
+
+cat <<'END'
 
 Faults and randomisation, for the same commands:
   FAULTS=kill,pause                   replace the challenge's faults with these

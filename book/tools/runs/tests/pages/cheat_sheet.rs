@@ -49,12 +49,11 @@ fn the_cheat_sheet_has_every_command_for_readers() {
     let output = make.arg("help").current_dir(root).output().expect("make starts");
     assert!(output.status.success(), "{output:?}");
     let text = String::from_utf8_lossy(&output.stdout);
-    // Not the names of stages: readers have stages of their own.
-    let names = ["Stages: ", "Challenges that have no stage"];
     let lines = text.lines().take_while(|line| !line.starts_with("For contributors"));
-    let lines = lines.filter(|line| !names.iter().any(|name| line.starts_with(name)));
     let kept: String = lines.map(|line| format!("{line}\n")).collect();
-    let paragraphs = kept.split("\n\n").map(|paragraph| rows(paragraph.trim_matches('\n')));
+    // Not the names of stages: readers have stages of their own.
+    let paragraphs = kept.split("\n\n").filter(|paragraph| !paragraph.starts_with("Stages: "));
+    let paragraphs = paragraphs.map(|paragraph| rows(paragraph.trim_matches('\n')));
     let is_command = |(typed, _): &Row| typed.starts_with("`make ");
     let (commands, variables): (Vec<_>, Vec<_>) =
         paragraphs.partition(|rows| rows.iter().any(is_command));

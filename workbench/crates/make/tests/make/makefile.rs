@@ -21,7 +21,7 @@ fn make_alone_fits_a_terminal_and_lists_the_stages_in_order() {
         assert_contains(&all, &format!("\nmake {target} "));
     }
     assert!(all.lines().all(|line| line.chars().count() <= 80), "wider than a terminal: {all}");
-    assert!(text.ends_with("\nStages: echo second-stage a-readers-own\n"), "{text}");
+    assert_contains(&all, "\nStages: echo second-stage a-readers-own\n");
 }
 
 #[test]
