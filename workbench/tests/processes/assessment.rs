@@ -23,6 +23,7 @@ crate::tests![
     progress_shows_the_course_and_the_next_chapter,
     progress_omits_the_parts_that_the_reader_has_not_reached,
     progress_reports_a_stage_that_does_not_compile,
+    progress_remembers_a_pass_until_something_changes,
     a_failing_experiment_does_not_undo_a_step,
 ];
 
@@ -282,6 +283,25 @@ fn progress_omits_the_parts_that_the_reader_has_not_reached() {
 
 fn progress_reports_a_stage_that_does_not_compile() {
     assert_says(&progress("broken", |_| {}), "small my-stage does not compile");
+}
+
+fn progress_remembers_a_pass_until_something_changes() {
+    // After each edit, the script prints whether `progress` has started the simulation.
+    let script = r#"for edit in : : 'echo >>simulate-my-stage' : 'mkdir my-stage/tests; echo >my-stage/tests/rules.rs' \
+        'echo >>my-stage/tests/rules.rs' 'sed -i.old s/2/3/ workbench/challenges.mk' :
+    do
+        eval "$edit"
+        rm -f commands
+        "$0" "$@" | grep -q 'meets it' || exit 1
+        if [ -e commands ]; then printf 'ran '; else printf 'remembered '; fi
+    done
+    echo; exit"#;
+    let launcher = in_workspace(SERVER, "progress --draw --programs . --seeds 2").after(script);
+    let finished = launcher.with(|command, folder| {
+        add_course(folder);
+        command.current_dir(folder).env("CARGO", folder.join("cargo"))
+    });
+    assert_says(&finished.run().stdout, "ran remembered ran remembered ran ran ran remembered");
 }
 
 fn a_failing_experiment_does_not_undo_a_step() {

@@ -1,8 +1,9 @@
 //! `workbench progress`: shows how far the user's own stages have come through the course.
 //!
-//! Each step gets one row. The stages that face its challenge are assessed until one of them meets it. Results aren't
-//! cached, so they always reflect the current code. Parts that the user hasn't reached are only counted, because their
-//! rows would push the user's own off the screen.
+//! Each step gets one row. The stages that face its challenge are assessed until one of them meets it. Parts that the
+//! user hasn't reached are only counted, because their rows would push the user's own off the screen.
+
+mod passes;
 
 use std::path::{Path, PathBuf};
 
@@ -15,6 +16,7 @@ use world::error::Error;
 use world::numbers::whole;
 use world::text::{counted, joined, truncate, wrap};
 
+use self::passes::PassRecord;
 use super::assess::StageStatus;
 use super::shared::status_line::StatusLine;
 use super::subprocess::runtime::until_ctrl_c;
@@ -189,7 +191,7 @@ impl<'a> CourseTable<'a> {
                 }
                 // The stage's code is for the later challenge now, and may no longer suit this one.
                 StepStatus::MovedOn { stage, challenge } => {
-                    (stage, StageResult::moved_on(challenge))
+                    (stage, StageResult::met(format!("has moved on to {challenge}")))
                 }
                 _ => continue,
             };
@@ -242,18 +244,22 @@ impl<'a> CourseTable<'a> {
         }
 
         let seeds = self.arguments.seeds.unwrap_or_else(|| default_seeds(&requirements.flags));
+        let record = PassRecord::of(tester, requirements, seeds).ok();
+        if let Some(words) = record.as_ref().and_then(PassRecord::read) {
+            return Ok(StageResult::met(words));
+        }
+
         let progress = &StageStatus { stage, line: &self.status };
         let assessor = Assessor { requirements, seeds, tester, progress };
         Ok(match &assessor.assess().await?.result {
-            Ok(rule_tests) if requirements.are_whole() => StageResult {
-                words: format!(
-                    "meets it{}{}",
-                    requirements.describe_waiver(),
-                    summary_of(rule_tests)
-                ),
-                is_met: true,
-                advice: String::new(),
-            },
+            Ok(rule_tests) if requirements.are_whole() => {
+                let words =
+                    format!("meets it{}{}", requirements.describe_waiver(), summary_of(rule_tests));
+                if let Some(record) = record {
+                    record.write(&words);
+                }
+                StageResult::met(words)
+            }
             Ok(_) => StageResult {
                 words: format!("passes, but {}", requirements.describe_gaps()),
                 is_met: false,
@@ -305,12 +311,8 @@ struct StageResult {
 }
 
 impl StageResult {
-    fn moved_on(challenge: &str) -> StageResult {
-        StageResult {
-            words: format!("has moved on to {challenge}"),
-            is_met: true,
-            advice: String::new(),
-        }
+    fn met(words: String) -> StageResult {
+        StageResult { words, is_met: true, advice: String::new() }
     }
 
     fn failed(words: &str, command: &str) -> StageResult {
