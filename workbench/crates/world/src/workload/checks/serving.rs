@@ -126,7 +126,7 @@ impl Serving {
     /// Evaluates the probes and the final requests. Returns `None` if the run had nothing to prove.
     pub fn check(input: &Input) -> Option<Serving> {
         let record = input.history.measured::<ServingRecord>()?;
-        if let Some(failure) = NotServing::of_final_requests(input, &record) {
+        if let Some(failure) = NotServing::of_final_requests(input, record) {
             return Some(Serving::failed(failure));
         }
         let probes = record.probes.as_ref()?;
