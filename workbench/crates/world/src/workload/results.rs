@@ -302,7 +302,7 @@ fn check_with(check: impl Fn(AnyWorkload, &Input) -> CheckedWorkload, input: &In
         net,
         exceptions: exceptions::check(history, nodes),
         workload: SharedResults(workload),
-        checks: extra_check.into_iter().chain(checks::of_measurements(history, nodes)).collect(),
+        checks: extra_check.into_iter().chain(checks::optional(input)).collect(),
         targets,
         invalid_output: input.invalid_output.clone(),
         unexpected_replies: input.unexpected_replies.clone(),

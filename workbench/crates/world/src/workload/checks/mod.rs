@@ -35,7 +35,7 @@ use std::fmt;
 use std::io::{self, BufRead};
 use std::sync::Arc;
 
-use super::Explanation;
+use super::{Explanation, Input};
 use crate::checker::{Finding, Verdict};
 use crate::edn::Edn;
 use crate::names::NodeNames;
@@ -113,8 +113,9 @@ pub enum Priority {
     Warning,
 }
 
-/// The checks that judge what the run measured. Each is absent if the run didn't enable it.
-pub(super) fn of_measurements(history: &History, nodes: &NodeNames) -> Vec<Arc<dyn Check>> {
+/// The optional checks. Each is absent if the run didn't enable it.
+pub(super) fn optional(input: &Input) -> Vec<Arc<dyn Check>> {
+    let Input { history, nodes, .. } = *input;
     let checks = [
         shared(reconfiguration::Reconfigurations::check(history)),
         shared(liveness::Liveness::check(history)),
