@@ -47,7 +47,7 @@ pub fn excused_kinds(input: &Input) -> Vec<&'static str> {
         return vec![];
     }
 
-    let has_faults = !outages(history).is_empty() || !partitions(history).is_empty();
+    let has_faults = !outages(history).is_empty() || !blockages(input).is_empty();
     if !has_faults && missed_every_chance(input) {
         return vec![];
     }
@@ -76,7 +76,7 @@ struct Excuses<'a> {
     /// Whether a fault at one node can make a request to another node fail.
     depends_on_others: bool,
     outages: Vec<Outage>,
-    partitions: Vec<(Time, Time)>,
+    blockages: Vec<(Time, Time)>,
     /// The refusals that a correct server could also have returned, as indices of events.
     refusals: BTreeSet<usize>,
     /// For each node, the index of the event that completes its first success, or `usize::MAX`.
@@ -97,7 +97,7 @@ impl<'a> Excuses<'a> {
             input,
             depends_on_others,
             outages: outages(history),
-            partitions: partitions(history),
+            blockages: blockages(input),
             refusals: input.workload.correct_errors(history),
             first_success,
         }
@@ -144,20 +144,31 @@ impl<'a> Excuses<'a> {
                 self.depends_on_others && outage.is_awaited(&self.outages, from, to)
             }
         });
-        let is_partitioned = self.partitions.iter().any(|&(start, end)| start <= to && end >= from);
-        has_outage || (self.depends_on_others && is_partitioned)
+        let is_blocked = self.blockages.iter().any(|&(start, end)| start <= to && end >= from);
+        has_outage || (self.depends_on_others && is_blocked)
     }
 }
 
-/// When each partition started and ended.
-fn partitions(history: &History) -> Vec<(Time, Time)> {
-    let mut partitions: Vec<(Time, Time)> = vec![];
-    for (time, fault) in history.faults() {
-        match (fault, partitions.last_mut().filter(|(_, end)| *end == Time::MAX)) {
-            (InjectedFault::Partition { .. }, None) => partitions.push((time, Time::MAX)),
-            (InjectedFault::Heal, Some((_, end))) => *end = time,
-            _ => {}
+/// The periods in which a partition or a hold blocked some link.
+fn blockages(input: &Input) -> Vec<(Time, Time)> {
+    let mut periods = vec![];
+    let mut partitioned_since = None;
+    for (time, fault) in input.history.faults() {
+        match fault {
+            InjectedFault::Partition { .. } => _ = partitioned_since.get_or_insert(time),
+            InjectedFault::Heal => {
+                periods.extend(partitioned_since.take().map(|start| (start, time)))
+            }
+            // A run that was stored under the earlier rules keeps its verdict.
+            InjectedFault::Hold { until, .. } => {
+                periods.extend(input.needs_evidence.then_some((time, *until)))
+            }
+            InjectedFault::Nodes { .. }
+            | InjectedFault::Destruction { .. }
+            | InjectedFault::Clock { .. }
+            | InjectedFault::Membership(_) => {}
         }
     }
-    partitions
+    periods.extend(partitioned_since.map(|start| (start, Time::MAX)));
+    periods
 }
