@@ -135,6 +135,18 @@ fn a_cluster_has_five_seconds_to_elect_a_leader() {
 }
 
 #[test]
+fn a_hold_excuses_a_failure_as_a_partition_does() {
+    let verdict_at = |ms| {
+        let mut run = cluster();
+        let (from, to, until) = ("n0".into(), "n1".into(), Time::from_millis(8_000));
+        run.history.record(Time::ZERO, InjectedFault::Hold { from, to, until, sent_before: None });
+        run.strict = true;
+        timeout(run, ms, "write").check_scenario(LinKv).stats.verdict
+    };
+    assert_eq!([verdict_at(7_000), verdict_at(20_000)], [Valid, Invalid]);
+}
+
+#[test]
 fn a_fault_excuses_only_the_operations_that_it_can_affect() {
     let killed = |mut run: Run, node| {
         nemesis(&mut run, 0, Verb::Kill, &[node]);
