@@ -210,6 +210,12 @@ impl Keys {
         const NIL: Operand = Operand::One(&Value::Nil);
         let of = |event: &'a Event<'a>| match (self, &*event.value) {
             (_, Value::Nil) => Ok(NIL),
+            // The workbench records only the key for a read that finds no value.
+            (Keys::InValues, value)
+                if f == Function::Read && matches!(value.items(), Some([_])) =>
+            {
+                Ok(NIL)
+            }
             (Keys::InValues, value) => {
                 Ok(split(value, f).ok_or_else(|| self.missing_key(event, f))?.1)
             }

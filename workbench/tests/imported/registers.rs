@@ -69,6 +69,14 @@ fn the_way_back_is_offered_only_if_knossos_would_accept_the_history() {
 }
 
 #[test]
+fn a_read_that_returns_only_its_key_has_found_no_value() {
+    let read = "0 :invoke :read [0 nil]\n0 :ok :read [0]\n";
+    let write = in_turn(&[":write [0 1]"]);
+    assert_check(format!("{read}{write}"), "", 0, "linearizable");
+    assert_check(format!("{write}{read}"), "", 1, "read nil");
+}
+
+#[test]
 fn values_in_another_field_are_rejected() {
     let history = |write: &str, read: &str| {
         format!(
