@@ -511,12 +511,19 @@ fn unusual_but_correct_nodes_are_valid() {
 
 #[test]
 fn unusual_but_correct_nodes_are_valid_by_default_too() {
-    // The rows without requests have wrong nodes.
-    for row in odd().into_iter().filter(|row| !row.flags.contains("--rate 0")) {
+    for row in odd() {
+        // The rows without requests have wrong nodes.
+        let is_idle = row.flags.contains("--rate 0");
         let options: Options = row.flags.parse().unwrap();
         for seed in 0..ENOUGH {
             let results = results(&row.program, &options, seed).unwrap();
-            assert_eq!(results.verdict, Valid, "{}: {:?}", row.name, results.findings());
+            assert_eq!(
+                results.verdict == Valid,
+                !is_idle,
+                "{}: {:?}",
+                row.name,
+                results.findings()
+            );
         }
     }
 }

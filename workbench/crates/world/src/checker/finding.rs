@@ -30,7 +30,7 @@ impl Finding {
     pub const OVERLOADED: Finding = Finding("overloaded");
     /// A check had nothing to judge.
     pub const UNTESTED: Finding = Finding("untested");
-    /// The checker of a custom workload had nothing to judge.
+    /// The workload's checker had nothing to judge.
     pub const VACUOUS: Finding = Finding("vacuous");
     /// After the faults ended, the cluster did not acknowledge a membership change in time.
     pub const STALLED_RECONFIGURATION: Finding = Finding("stalled-reconfiguration");

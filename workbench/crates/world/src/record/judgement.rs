@@ -35,7 +35,7 @@ pub enum ObjectionKind {
     UnfinishedSearch,
     /// The checker panicked.
     CheckerPanic,
-    /// The checker had nothing to judge. This is only a warning.
+    /// The checker had nothing to judge, so the run is no failure, but may be no pass either.
     Untested,
 }
 
@@ -45,7 +45,7 @@ impl Judgement {
         Judgement { workload: workload.to_owned(), objection }
     }
 
-    /// The objection, unless it is only a warning.
+    /// The objection, unless it only says that there was nothing to judge.
     pub fn rejection(&self) -> Option<&Objection> {
         self.objection.as_ref().filter(|objection| objection.kind != ObjectionKind::Untested)
     }

@@ -380,17 +380,17 @@ impl Results {
             self.has_few_operations = answers.has_few_operations;
         }
         self.add(answers);
+        let needs_evidence = input.needs_evidence && kind != RunKind::Scenario;
         if self.verdict == Verdict::Valid {
-            self.add(Untested::vacuous(
-                input.history,
-                input.needs_evidence && kind != RunKind::Scenario,
-            ));
+            self.add(Untested::vacuous(input.history, needs_evidence));
+        }
+        if self.verdict == Verdict::Valid && needs_evidence {
+            self.add(Untested::idle(input));
         }
         self
     }
 
     /// Whether the verdict is unknown because the run's faults or requests happened to leave nothing to judge.
-    #[doc(hidden)]
     pub fn had_nothing_to_judge(&self) -> bool {
         let is_vacuous = self.guarantee_findings().contains(&Finding::VACUOUS);
         self.verdict == Verdict::Unknown && (self.stats.verdict == Verdict::Unknown || is_vacuous)

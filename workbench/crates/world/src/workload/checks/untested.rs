@@ -44,6 +44,19 @@ impl Untested {
         Some(Untested { finding: Finding::UNTESTED, what, is_required: false })
     }
 
+    /// A run of a built-in workload in which no client did anything before the final phase, as with `--rate 0`.
+    pub fn idle(input: &Input) -> Option<Untested> {
+        let mut operations =
+            operations_for(input.history, &[Purpose::Planned, Purpose::LivenessProbe]);
+        if input.workload.is_custom() || operations.next().is_some() {
+            return None;
+        }
+        let what =
+            "the workload, because the main phase had no request. Raise --rate or --time-limit"
+                .into();
+        Some(Untested { finding: Finding::VACUOUS, what, is_required: true })
+    }
+
     /// A *vacuous* pass: the checker of a custom workload says that it had nothing to judge.
     pub fn vacuous(history: &History, is_required: bool) -> Option<Untested> {
         let objection = history.judgement()?.objection.as_ref()?;
