@@ -19,6 +19,7 @@ use crate::record::hottest_key::HottestKey;
 use crate::record::judgement::ObjectionKind;
 use crate::record::liveness::liveness_start;
 use crate::record::measurements::FinalReader;
+use crate::record::queues::Queues;
 use crate::record::serving::{MustServe, ServingRecord};
 use crate::record::serving_probes::{first_probe, has_judged_probes};
 use crate::record::steady_state::{DiskSizes, DiskWrites};
@@ -76,10 +77,18 @@ fn required_gap(input: &Input) -> Option<String> {
         !input.workload.is_custom() && (input.strict || input.options.final_reads);
     disks(history)
         .or_else(|| side_channel(input).filter(|_| input.needs_evidence))
+        .or_else(|| recovery(input).filter(|_| must_recover_without_probes(input)))
         .or_else(|| unasked_nodes(history))
         .or_else(|| refused_kinds(input))
         .or_else(|| Downtime::check(history)?.why_undecided())
         .or_else(|| final_state(input).filter(|_| is_final_state_required))
+}
+
+/// With `--capacity`, the cluster must serve at the end, although no probes test that by default.
+fn must_recover_without_probes(Input { history, needs_evidence, .. }: &Input) -> bool {
+    *needs_evidence
+        && history.measured::<Queues>().is_some()
+        && history.measured::<ServingRecord>().is_some()
 }
 
 /// A gap that is only worth a warning.
