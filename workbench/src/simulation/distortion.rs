@@ -3,6 +3,8 @@
 //! Threads, files and process IDs are often harmless, for example in a logger. So they cost a server only an invalid
 //! verdict, and a valid run gets a warning.
 
+use std::fmt::Display;
+
 use runner::cluster::tasks::Program;
 use runner::system::Use;
 use world::checker::Verdict;
@@ -14,6 +16,8 @@ use super::warnings::{FILE, PROCESS_ID, STRAY_TASK, THREAD};
 use super::{check_server, simulate};
 use crate::options::Options;
 use crate::run::{cannot_judge, check};
+
+const REAL_RUN: &str = "For a verdict on this server, use `make run`.";
 
 /// Fails if the `verdict` of a run that has just ended can't be believed. The error has advice for the server's author.
 pub(crate) fn check_distortion(
@@ -30,10 +34,16 @@ pub(crate) fn check_distortion(
         return Ok(());
     }
     if program.has_used(Use::Thread) {
-        return Err(cannot_judge("it failed, but a thread may be the only cause", THREAD));
+        return Err(cannot_judge(
+            "it failed, but a thread may be the only cause",
+            &format!("{THREAD} {REAL_RUN}"),
+        ));
     }
     if program.has_used(Use::File) {
-        return Err(cannot_judge("it failed, but a shared file may be the only cause", FILE));
+        return Err(cannot_judge(
+            "it failed, but a shared file may be the only cause",
+            &format!("{FILE} {REAL_RUN}"),
+        ));
     }
     check_shared_process(program, options, seed)
 }
@@ -42,12 +52,7 @@ pub(crate) fn check_distortion(
 fn check_shared_process(program: &Program, options: &Options, seed: u64) -> Result<(), Error> {
     // A test has already decided about statics, before its run.
     let variable = if program.can_isolate() { program.own_static() } else { None };
-    let statics = variable.map(|variable| {
-        format!(
-            "Simulated nodes and runs share {variable}, but real nodes don't. Keep the state in fields of your \
-             server, or use `make run`."
-        )
-    });
+    let statics = variable.map(advice_on);
     let process_id = program.has_used(Use::ProcessId).then(|| PROCESS_ID.to_owned());
     let advice: Vec<String> = statics.into_iter().chain(process_id).collect();
     if advice.is_empty()
@@ -61,6 +66,34 @@ fn check_shared_process(program: &Program, options: &Options, seed: u64) -> Resu
         false => "it failed, but a shared process ID may be the only cause",
     };
     Err(cannot_judge(what, &advice.join(" ")))
+}
+
+/// Fails if a valid run may owe its verdict to a static that its nodes have shared. A sweep tests that only for some seeds.
+pub(crate) fn check_shared_pass(
+    program: &Program,
+    options: &Options,
+    seed: u64,
+) -> Result<(), Error> {
+    let (Some(variable), Some(isolated)) = (program.own_static(), program.in_processes()) else {
+        return Ok(());
+    };
+    if options.nodes.count() == 1
+        || check_server(program, options, seed)?.program.has_processes()
+        || !is_invalid_or_unfinished(isolated, options, seed)
+    {
+        return Ok(());
+    }
+    Err(cannot_judge(
+        "it passed, but not when each node had a process of its own",
+        &advice_on(variable),
+    ))
+}
+
+fn advice_on(variable: impl Display) -> String {
+    format!(
+        "Simulated nodes and runs share {variable}, but real nodes don't. Keep the state in fields of your server, or \
+         use `make run`."
+    )
 }
 
 /// In a test, which can't give each node a process, fails if the server has a static. A test can't tell whether that

@@ -34,10 +34,11 @@ use super::sweep::SweepArguments;
 use crate::options::Options;
 use crate::simulation::caveat::compare;
 use crate::simulation::check_server;
-use crate::simulation::distortion::check_distortion;
+use crate::simulation::distortion::{check_distortion, check_shared_pass};
 use crate::simulation::warnings::{clock_hint, not_in_error, real_clock_hint, warnings};
 use crate::store::Store;
 use crate::store::size::print_hint;
+use world::checker::Verdict;
 
 /// Simulates a cluster of this stage's servers, in virtual time
 #[derive(Parser)]
@@ -162,6 +163,9 @@ fn determinism_check(program: Program, options: Options) -> FindCaveats {
         // Discard the servers' output, which was already printed once.
         let _stdout = OwnStdout::take();
         check_distortion(&program, &options, seed, verdict)?;
+        if verdict == Verdict::Valid {
+            check_shared_pass(&program, &options, seed)?;
+        }
         let compared =
             store.read("journal.jsonl", |journal| Ok(compare(&program, &options, seed, journal)));
         let caveats = match compared {
