@@ -105,15 +105,20 @@ pub(crate) fn notes_on_seed(options: &Options, outcome: &SeedOutcome) -> Vec<Str
         return vec![];
     }
     let options = options.for_seed(outcome.seed);
+    options.race().map(race_note).into_iter().chain(finding_note(&options, outcome)).collect()
+}
+
+/// Says if Maelstrom doesn't check the finding that has failed a run, and how to get its verdict.
+pub(crate) fn finding_note(options: &Options, outcome: &SeedOutcome) -> Option<String> {
     let run = FailedRun {
-        race: options.race(),
+        race: None,
         is_strict: options.strict,
         workload: options.workload.built_in(),
         workload_options: &options.workload_options,
         failure: outcome.deciding_finding(),
         findings: outcome.finding_names(),
     };
-    run.notes()
+    run.finding_note()
 }
 
 /// Says that a run was a race, and what that race does.

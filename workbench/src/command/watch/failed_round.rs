@@ -42,6 +42,8 @@ pub struct FailedRound {
     /// Lines about the run before it was shrunk, such as its checkpoint's description. They may not fit the smallest
     /// run's events, so only the page has them.
     pub background: String,
+    /// Says that Maelstrom doesn't check the finding, if it doesn't. The page has this in the `background`.
+    pub difference: String,
     /// What the compiler printed.
     pub compiler_output: String,
     /// Lines that say what else the user should do. They may contain commands.
@@ -92,7 +94,12 @@ impl FailedRound {
                 "A rule test fails too, which may be the cause. Its steps are on the page.\n{rule}"
             ),
         };
-        paragraphs(&[&diagnosis.logs, &rule, &(diagnosis.clues.clone() + &warnings)])
+        paragraphs(&[
+            &diagnosis.logs,
+            &rule,
+            &(diagnosis.clues.clone() + &warnings),
+            &self.difference,
+        ])
     }
 
     /// What the page shows above the run's report. A page is read from the top, and has room for whole warnings.

@@ -12,6 +12,8 @@ use crate::command::shared::shrinking::SHRINK_FURTHER;
 use crate::command::watch::failed_round::{FailedRound, FailurePart, ShownRun};
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took};
 use crate::command::watch::subject::WatchSubject;
+use crate::options::Options;
+use crate::output::stricter::finding_note;
 use crate::simulation::warnings::runaway_advice;
 
 /// A failure whose evidence is known.
@@ -71,6 +73,11 @@ impl<O: Observer> Round<'_, O> {
             failed.background = format!("{}\n", missed.checkpoint.description);
         }
         failed.background += &self.assessor().notes(failing);
+        if failing.missed.is_none()
+            && let Ok(options) = Options::parse(flags.iter().map(String::as_str))
+        {
+            failed.difference = finding_note(&options, outcome).unwrap_or_default();
+        }
 
         if outcome.is_shrinkable() || outcome.error.is_none() {
             self.announce(failing, build);
