@@ -43,7 +43,7 @@ pub struct CheckArguments {
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true, help_heading = HISTORY)]
     initial_value: Option<String>,
 
-    /// Fail on the violations that Knossos and Maelstrom miss. --strict=false gives their verdict [default: true]
+    /// Fail on the violations that Knossos and Maelstrom miss. --strict=false tolerates them [default: true]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true",
         help_heading = HISTORY)]
     strict: Option<bool>,
