@@ -74,12 +74,10 @@ pub(crate) fn check_shared_pass(
     options: &Options,
     seed: u64,
 ) -> Result<(), Error> {
-    let (Some(variable), Some(isolated)) = (program.own_static(), program.in_processes()) else {
-        return Ok(());
-    };
+    let Some(variable) = program.own_static() else { return Ok(()) };
     if options.nodes.count() == 1
         || check_server(program, options, seed)?.program.has_processes()
-        || !is_invalid_or_unfinished(isolated, options, seed)
+        || !program.fails_in_isolation(|isolated| is_invalid_or_unfinished(isolated, options, seed))
     {
         return Ok(());
     }

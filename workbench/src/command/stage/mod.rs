@@ -38,7 +38,6 @@ use crate::simulation::distortion::{check_distortion, check_shared_pass};
 use crate::simulation::warnings::{clock_hint, not_in_error, real_clock_hint, warnings};
 use crate::store::Store;
 use crate::store::size::print_hint;
-use world::checker::Verdict;
 
 /// Simulates a cluster of this stage's servers, in virtual time
 #[derive(Parser)]

@@ -12,7 +12,7 @@ use crate::compact::CollectCompact;
 use crate::error_code::ErrorCode;
 use crate::record::classification::{Purpose, is_success, is_unavailability, operations_for};
 use crate::record::faults::InjectedFault;
-use crate::record::history::{Event, Failure, History};
+use crate::record::history::{Event, Failure};
 use crate::record::outages::{Outage, outages};
 use crate::time::Time;
 use crate::workload::Input;
