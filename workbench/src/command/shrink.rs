@@ -1,6 +1,5 @@
 //! `workbench shrink`: finds the smallest failing run of a program whose nodes run as real processes.
 
-use std::mem::replace;
 use std::time::Duration;
 
 use clap::Args;
@@ -159,17 +158,14 @@ fn store(
     run.options.reproduce_with.clone_from(&typed.reproduce_with);
     write_scenario(&run.options, run.seed, &store)?;
     run.options.reproduced_by = store.has("scenario.toml").then_some(rerun);
-    let (options, seed) = (run.options.clone(), run.seed);
-    // We need the run's error after `run.store` has consumed the run, but errors can't be cloned. So swap the error for
-    // a stand-in with the same text. `run.store` only uses the text.
-    let error = run.outcome.as_mut().err();
-    let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
-    let run = run.store(&store)?;
-    let story = store_story(&run, &store)?.unwrap_or_default();
-    print(&conclude(&run, &story, &store, console)?)?;
-    let status = error.map_or(Verdict::Invalid.exit_status(), |error| {
-        print_what_is_left(&store, &error, &options, console);
-        no_verdict(&error, seed)
+    run.store(&store)?;
+    let finished = run.borrowed();
+    let story = store_story(&finished, &store)?.unwrap_or_default();
+    print(&conclude(&finished, &story, &store, console)?)?;
+    let (options, seed) = (&run.options, run.seed);
+    let status = run.outcome.as_ref().err().map_or(Verdict::Invalid.exit_status(), |error| {
+        print_what_is_left(&store, error, options, console);
+        no_verdict(error, seed)
     });
     print_stderr(&format!("\nRun it again: {}", options.reproduce(seed)));
     Ok(status)

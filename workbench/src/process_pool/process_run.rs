@@ -117,12 +117,12 @@ impl ProcessRun {
         lines.filter_map(|line| log_line::logged_problem(&line)).chain(exceptions).collect()
     }
 
-    /// Writes the journal and the logs into `store`. Returns the run, so that the caller can write the other files.
-    pub fn store(self, store: &Store) -> Result<FinishedRun<'static>, Error> {
+    /// Writes the journal and the logs into `store`. The caller writes the other files.
+    pub fn store(&self, store: &Store) -> Result<(), Error> {
         store.write("journal.jsonl", |file| file.write_all(self.journal.as_bytes()))?;
         for (node, log) in self.options.nodes.iter().zip(&self.logs) {
             store.write(&format!("node-logs/{node}.log"), |file| file.write_all(log))?;
         }
-        Ok(self.finished())
+        Ok(())
     }
 }

@@ -344,7 +344,8 @@ impl<'a> SweepExample<'a> {
     fn store_processes(&self, run: ProcessRun) -> Result<FinishedRun<'static>, Error> {
         let store = self.sweep.create_inside(EXAMPLE)?;
         write_scenario(&run.options, run.seed, &store)?;
-        let run = run.store(&store)?;
+        run.store(&store)?;
+        let run = run.finished();
         conclude(&run, "", &store, &Console::quiet())?;
         Ok(run)
     }
