@@ -8,8 +8,10 @@ use known_bad::broadcast::{Parrot, Request, Response};
 use known_bad::logs::at_service::Cells;
 use known_bad::protocol::talks_to_itself;
 use runner::cluster::tasks::Program;
+use serde_json::{Value as Json, json};
 use workbench::options::Options;
 use workbench::simulation::judge_run;
+use world::checker::Verdict;
 use world::error::Error;
 use world::plan::scenario::ScenarioFile;
 
@@ -33,6 +35,38 @@ impl Handler for Stuck {
             Request::Read => Ok(Response::ReadOk { messages: vec![] }),
             Request::Topology { .. } => Ok(Response::TopologyOk),
         }
+    }
+}
+
+/// Echoes while it holds a lock in lin-kv, which it polls without sleeping. If `NEW_KEYS`, each attempt is for another
+/// key, which doesn't exist, so no attempt succeeds.
+struct Polls<const NEW_KEYS: bool>(Node);
+
+impl<const NEW_KEYS: bool> Polls<NEW_KEYS> {
+    async fn set_lock(&self, key: u64, is_locked: bool) -> Result<Json> {
+        let cas = json!({
+            "type": "cas", "key": key, "from": !is_locked, "to": is_locked, "create_if_not_exists": !NEW_KEYS,
+        });
+        self.0.rpc("lin-kv", &cas, Duration::from_secs(1)).await
+    }
+}
+
+impl<const NEW_KEYS: bool> Handler for Polls<NEW_KEYS> {
+    type Request = Json;
+    type Response = Json;
+
+    fn init(node: Node) -> Self {
+        Polls(node)
+    }
+
+    async fn handle(&self, request: Json) -> Result<Json> {
+        let mut key = 0;
+        while self.set_lock(key, true).await.is_err() {
+            key += u64::from(NEW_KEYS);
+        }
+        tokio::time::sleep(Duration::from_millis(50)).await;
+        self.set_lock(key, false).await?;
+        Ok(json!({"type": "echo_ok", "echo": request["echo"]}))
     }
 }
 
@@ -71,6 +105,22 @@ fn a_large_burst_of_legitimate_messages_is_not_a_storm() {
     let run = run.unwrap_or_else(|error| panic!("no verdict: {error}"));
     let fetched = run.recording.traffic.servers.messages;
     assert!(fetched > 300_000, "only {fetched} messages between servers");
+}
+
+#[test]
+fn time_passes_for_a_loop_that_polls_a_service_without_sleeping() {
+    let flags = "-w echo --node-count 2 --time-limit 2 --rate 50 --availability total";
+    let run = judge_run(Program::of::<Polls<false>>(), &flags.parse().expect("flags"), 1);
+    let run = run.unwrap_or_else(|error| panic!("no verdict: {error}"));
+    assert_eq!(run.results.verdict, Verdict::Valid);
+    let messages = run.recording.traffic.servers.messages;
+    assert!((10_000..30_000).contains(&messages), "{messages} messages between servers");
+}
+
+#[test]
+fn a_loop_that_never_asks_a_service_for_the_same_key_is_a_storm() {
+    let error = error::<Polls<true>>("-w echo --node-count 1 --time-limit 2 --rate 10");
+    assert!(error.to_string().contains("without virtual time advancing"), "{error}");
 }
 
 #[test]

@@ -77,7 +77,7 @@ pub struct Network {
 }
 
 /// Messages that are sent before `cutoff` arrive no earlier than `release`.
-#[derive(Debug)]
+#[derive(Debug, PartialEq)]
 struct ActiveHold {
     cutoff: Instant,
     release: Instant,
@@ -138,10 +138,13 @@ impl Network {
         self.conditions.loss = 0.0;
     }
 
-    /// Holds back the messages that one node sends to another before `cutoff`, until `release`.
-    pub fn hold(&mut self, from: usize, to: usize, cutoff: Instant, release: Instant) {
-        let link = (Endpoint::Node(from), Endpoint::Node(to));
-        self.holds.entry(link).or_default().push(ActiveHold { cutoff, release });
+    /// Holds back the messages that `src` sends to `dest` before `cutoff`, until `release`.
+    pub fn hold(&mut self, src: Endpoint, dest: Endpoint, cutoff: Instant, release: Instant) {
+        let holds = self.holds.entry((src, dest)).or_default();
+        let hold = ActiveHold { cutoff, release };
+        if !holds.contains(&hold) {
+            holds.push(hold);
+        }
     }
 
     /// When a message that is sent `now` will be released from the link's holds. Returns `now` if it isn't held.

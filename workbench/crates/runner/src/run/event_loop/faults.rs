@@ -1,6 +1,7 @@
 //! Schedules the plan's faults, and injects each one when it is due.
 
 use world::clock::ClockChange;
+use world::endpoint::Endpoint;
 use world::network::hold::Hold;
 use world::plan::step::{Action, Step, Track};
 use world::record::faults::InjectedFault;
@@ -65,7 +66,7 @@ impl EventLoop<'_> {
 
     fn start_hold(&mut self, at: Time, hold: Hold) {
         let (cutoff, release) = (self.instant(hold.cutoff()), self.instant(hold.until));
-        self.network.hold(hold.from, hold.to, cutoff, release);
+        self.network.hold(Endpoint::Node(hold.from), Endpoint::Node(hold.to), cutoff, release);
         let fault = InjectedFault::Hold {
             from: self.settings.nodes[hold.from].to_owned(),
             to: self.settings.nodes[hold.to].to_owned(),

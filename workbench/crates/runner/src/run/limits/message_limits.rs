@@ -108,6 +108,12 @@ impl MessageLimits {
         fetched.max(self.first_max_at_once)
     }
 
+    /// How often nodes that don't poll may call the services at one instant. These calls and their replies are at most
+    /// half of [`MessageLimits::max_at_once`], so a polling loop is noticed before it counts as a storm.
+    pub fn max_calls_at_once(&self) -> u64 {
+        (self.workers * self.requests).max(self.first_max_at_once / 20)
+    }
+
     /// Raises the limits after a client request. `keys` is the number of keys in the services.
     pub fn asked(&mut self, keys: usize) {
         self.requests += 1;
