@@ -20,6 +20,8 @@ foreign_names_ := CARGO% RUST% SCCACHE_% CCACHE_% CRATE_CC_% PKG_CONFIG% MIMALLO
 typed_names := $(filter-out $(foreign_names_),\
 	$(foreach name_,$(.VARIABLES),$(if $(filter command,$(origin $(name_))),$(name_))))
 tested_stage = $(strip $(if $(filter STAGE,$(typed_names)),$(STAGE),$(MODULE)))
+tested_program = $(if $(filter BIN,$(typed_names)),$(strip $(BIN)))
+tested_subject = $(if $(tested_program),program $(call quote,$(tested_program)),quick $(call quote,$(tested_stage)))
 
 # The program rejects variables that have no effect, and then executes the goal.
 forward = exec $(make_program) $@ $(make_call)

@@ -57,7 +57,7 @@ For run, simulate, sweep, shrink, lab and debug:
   SCENARIO=scenario.toml              follow the steps in a file, such as the
                                       scenario.toml in a run's folder
 
-For run, sweep, shrink and watch:
+For run, sweep, shrink, watch and test:
   BIN=./node.py CHALLENGE=echo        run a program in any language; pass its
                                       arguments as FLAGS="-- arguments"
 

@@ -1,6 +1,7 @@
 # Runs the tests for the Makefile, from the repository's root. If a test fails, the remaining tests still run.
 #
-#     sh workbench/scripts/test.sh quick [STAGE CALL...] | changed [COMMIT] | all | rest | browser | first-pages | without-interception
+#     sh workbench/scripts/test.sh quick [STAGE CALL...] | program PATH CALL... | changed [COMMIT]
+#     sh workbench/scripts/test.sh all | rest | browser | first-pages | without-interception
 #
 # Lists of packages and flags are split into words on purpose. So is CARGO, as in CARGO="cargo +nightly".
 # shellcheck disable=SC2046,SC2086
@@ -10,8 +11,9 @@ status=0 summary=''
 tested_stages=''
 # The tests of known-bad nodes that `make test` leaves to `make test-rest`.
 slow_tests='after_faults::every_check_finds table::every_invalid_run requirements::a_sweep storms::'
-# The exit status of an assessment in which a run had to be stopped: see workbench/src/command/assess.rs.
-unfinished_run=4
+# The exit statuses of an assessment in which a run had to be stopped, or the machine was too busy: see
+# workbench/src/command/assess.rs.
+unfinished_run=4 overloaded=5
 unoptimised='--profile dev --config .cargo/unoptimised.toml'
 
 # `command` would also avoid the recursion, but in bash 3.2 its failure ends the script, even before `||`.
@@ -76,6 +78,13 @@ test_stage() {
     summarise "the tests of $folder"
 }
 
+# test_program PATH CALL...: assesses a program in any language.
+test_program() {
+    folder=$1 code=0
+    shift
+    assess '' "$@"
+}
+
 # Sets `code` to the assessment's exit status, unless that is 0.
 assess() {
     make_program --assess "$@" || code=$?
@@ -86,7 +95,7 @@ assess() {
     3) result=partial && summarise "the challenge of $folder: it passes, but not all checks ran as written" ;;
     "$unfinished_run") fail 1 "the challenge of $folder" ;;
     130) exit 130 ;;
-    254 | 255) status=$code result=ERROR && summarise "the challenge of $folder was not tested: see the error above" ;;
+    "$overloaded" | 101 | 254 | 255) status=$code result=ERROR && summarise "the challenge of $folder was not tested: see the error above" ;;
     *) fail "$code" "the challenge of $folder" ;;
     esac
 }
@@ -243,6 +252,11 @@ quick:) test_quickly ;;
 quick:*)
     shift
     test_stage "$@"
+    print_summary
+    ;;
+program:*)
+    shift
+    test_program "$@"
     print_summary
     ;;
 changed:*) test_changes "${2:-}" ;;

@@ -123,9 +123,7 @@ impl Failure {
             Failure::RuleTestsDoNotCompile(output)
             | Failure::BrokenRule(output) => format!("{}\n", output.trim_end()),
             Failure::Run(run) => run.details(),
-            Failure::Overloaded { .. } => {
-                "Close other programs, then save or rebuild the node to sweep again.\n".to_owned()
-            }
+            Failure::Overloaded { .. } => "Close other programs, and test the node again.\n".to_owned(),
             Failure::NoEvidence(_) => {
                 "A pass needs evidence: the nodes must answer requests whenever the faults allow it.\n"
                     .to_owned()

@@ -11,6 +11,8 @@
 //! For example, `make test MODULE=mine` makes an [`Assignment`], which looks up the [`Requirements`]: 3 checkpoints and
 //! 1,000 seeds of `raft-log`. The stage's simulation is the [`Tester`] that executes those runs. If seed 3 is invalid,
 //! the result is [`Failure::Run`]. Commands differ only in what they show meanwhile, and explain afterwards.
+//!
+//! A program in another language gets the same assessment. Its tester runs real processes, and has no rule tests.
 
 mod diagnosis;
 mod failure;
@@ -29,10 +31,13 @@ use world::text::wrap;
 pub use self::diagnosis::Diagnosis;
 use self::failure::MissedCheckpoint;
 pub use self::failure::{Failure, FirstFailure};
-pub use self::requirements::{Assessed, Assignment, Requirements, default_seeds};
+pub use self::requirements::{
+    Assessed, Assignment, Requirements, default_process_seeds, default_seeds,
+};
 use crate::checkpoint::{self, Checkpoint};
 use crate::options::Options;
-use crate::options::words::without_flags;
+use crate::options::words::{values, without_flags};
+use crate::output::labels::SeedFailure;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::stricter::notes_on_seed;
 use crate::output::tally::Tally;
@@ -149,12 +154,15 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
 
             let flags = self.checkpoint_flags(checkpoint);
             let mut failing = None;
+            let mut spoiled = 0;
             let ended = self.tester.sweep(&flags, 1, checkpoint::SEEDS, |outcome| {
-                if outcome.is_valid() {
-                    return ControlFlow::Continue(());
+                if outcome.failure == Some(SeedFailure::Overload) {
+                    spoiled += 1;
+                } else if !outcome.is_valid() {
+                    failing = Some(outcome);
+                    return ControlFlow::Break(());
                 }
-                failing = Some(outcome);
-                ControlFlow::Break(())
+                ControlFlow::Continue(())
             });
             if let Err(output) = ended.await? {
                 let command =
@@ -164,6 +172,9 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
             if let Some(outcome) = failing {
                 let missed = Some(MissedCheckpoint { label, checkpoint: checkpoint.clone() });
                 return Ok(Some(Failure::Run(Box::new(FirstFailure { outcome, missed }))));
+            }
+            if spoiled > 0 {
+                return Ok(Some(Failure::Overloaded { spoiled, seeds: checkpoint::SEEDS }));
             }
             self.progress.checkpoint_is_reached(&title);
         }
@@ -273,9 +284,26 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
     }
 
     fn make_command_for(&self, checkpoint: &Checkpoint) -> Option<Invocation> {
-        let stage = self.requirements.subject.stage().filter(|_| !checkpoint.is_built_in)?;
-        let command = Invocation::of(Goal::Simulate).with(Variable::Stage, stage);
+        if checkpoint.is_built_in {
+            return None;
+        }
+        let command = match self.requirements.subject.stage() {
+            Some(stage) => Invocation::of(Goal::Simulate).with(Variable::Stage, stage),
+            None => self.make_run_command()?,
+        };
         Some(command.with(Variable::Scenario, &checkpoint.path.display().to_string()))
+    }
+
+    /// The `make run` that names only the program and its arguments, if make has started this assessment.
+    fn make_run_command(&self) -> Option<Invocation> {
+        let flags: Vec<&str> = self.requirements.flags.iter().map(String::as_str).collect();
+        let typed = Invocation::read(values(&flags, &["--reproduce-with"]).pop()?)?;
+        let command = Invocation::of(Goal::Run).with(Variable::Bin, typed.get(Variable::Bin)?);
+        let typed_flags = format!(" {}", typed.get_or(Variable::Flags, ""));
+        Some(match typed_flags.split_once(" -- ") {
+            Some((_, arguments)) => command.with(Variable::Flags, &format!("-- {arguments}")),
+            None => command,
+        })
     }
 
     /// The command that reproduces and explains a run of the sweep.
@@ -344,7 +372,10 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
             Err(failure) => failure,
         };
 
-        let headline = format!("{} {}", self.requirements.describe_failure(), failure.headline());
+        let headline = match failure {
+            Failure::Overloaded { .. } => failure.headline(),
+            _ => format!("{} {}", self.requirements.describe_failure(), failure.headline()),
+        };
         let mut text = wrap("", "", &headline) + &failure.details();
         if let Failure::NoEvidence(_) = failure {
             text += &warnings;

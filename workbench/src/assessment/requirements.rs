@@ -22,12 +22,20 @@ const SEEDS: u64 = 100;
 /// Challenges with `--churn` need more seeds. Their runs are short, so each run is less likely to expose a bug.
 const CHURN_SEEDS: u64 = 1000;
 
+/// With a latency target, every run of real processes lasts for the full time limit, so a sweep has fewer seeds.
+const LATENCY_SEEDS: u64 = 10;
+
 /// Flags that add a check and change no run. A server that passes with them also passes without them.
 const STRICTER_FLAGS: [&str; 2] = ["--no-services", "--strict"];
 
 /// The number of seeds in a simulated sweep with these flags, unless the user chooses another.
 pub fn default_seeds(flags: &[String]) -> u64 {
     if has(flags, "--churn") && !has(flags, "--faults") { CHURN_SEEDS } else { SEEDS }
+}
+
+/// The number of seeds in a sweep of real processes, unless the user chooses another.
+pub fn default_process_seeds(options: &Options) -> u64 {
+    if options.limits_latency() { LATENCY_SEEDS } else { SEEDS }
 }
 
 /// What is assessed, and its name.
@@ -93,7 +101,6 @@ pub struct Requirements {
 enum Gap {
     AddedFlags,
     CheckpointsTurnedOff,
-    CheckpointsNeedSimulation,
     NotRandomised,
     Checker(OutdatedChecker),
 }
@@ -236,10 +243,8 @@ impl Requirements {
         if is_changed {
             // With a flag such as `--no-cas`, the user may no longer require what a checkpoint tests.
             self.gaps.push(Gap::CheckpointsTurnedOff);
-        } else if self.subject.is_simulated() {
-            self.checkpoints = Checkpoint::find(challenge)?;
         } else {
-            self.gaps.push(Gap::CheckpointsNeedSimulation);
+            self.checkpoints = Checkpoint::find(challenge)?;
         }
         Ok(())
     }
@@ -248,6 +253,40 @@ impl Requirements {
     pub fn first_seed(&self) -> u64 {
         let flags: Vec<&str> = self.flags.iter().map(String::as_str).collect();
         values(&flags, &["--seed"]).last().and_then(|seed| seed.parse().ok()).unwrap_or(1)
+    }
+
+    /// The number of seeds in the sweep, unless the user chooses another.
+    pub fn default_seeds(&self) -> u64 {
+        match self.process_options() {
+            Some(options) => default_process_seeds(&options),
+            None => default_seeds(&self.flags),
+        }
+    }
+
+    /// The sweep's options, if it runs real processes and its flags are valid.
+    fn process_options(&self) -> Option<Options> {
+        if self.subject.is_simulated() {
+            return None;
+        }
+        Options::parse(self.flags.iter().map(String::as_str)).ok()
+    }
+
+    /// What a stage's assessment includes, but a program with these `seeds` hasn't been tested with.
+    fn untested_in_real_time(&self, seeds: u64) -> Vec<String> {
+        let Some(options) = self.process_options() else { return vec![] };
+        let root = Path::new("");
+        let mut untested = vec![];
+        if let Some(challenge) = &self.listed
+            && has_rule_tests(root, &StageCrate::find(root, challenge))
+        {
+            untested.push("the rule tests".to_owned());
+        }
+        untested.extend(options.only_simulated().into_iter().map(str::to_owned));
+        let simulated_seeds = default_seeds(&self.flags);
+        if seeds < simulated_seeds && self.default_seeds() < simulated_seeds {
+            untested.push(counted(simulated_seeds, "seed"));
+        }
+        untested
     }
 
     /// Whether a server that passes these requirements meets its challenge.
@@ -267,6 +306,7 @@ impl Requirements {
             let runs = if seeds == 1 { "The run is valid" } else { "All runs are valid" };
             return format!("{runs}: {}.", counted(seeds, "seed"));
         };
+        let untested = self.untested_in_real_time(seeds);
         let seeds = counted(seeds, "seed");
         if !self.are_whole() {
             let gaps = self.describe_gaps();
@@ -274,7 +314,11 @@ impl Requirements {
                 "{name} passes {seeds} of {challenge}. That isn't the whole challenge: {gaps}."
             );
         }
-        format!("{name} meets {challenge} with {seeds}{}.", self.describe_waiver())
+        let mut pass = format!("{name} meets {challenge} with {seeds}{}.", self.describe_waiver());
+        if !untested.is_empty() {
+            pass += &format!(" Only a Rust stage also gets {}.", joined(untested.iter(), "and"));
+        }
+        pass
     }
 
     /// Words to append to "meets", such as `, without its rule tests`. They are usually empty.
@@ -318,7 +362,6 @@ impl Gap {
         match self {
             Gap::AddedFlags => "the added flags change its runs or checks",
             Gap::CheckpointsTurnedOff => "they turn off its checkpoints",
-            Gap::CheckpointsNeedSimulation => "its checkpoints run only for a Rust stage",
             Gap::NotRandomised => "the seeds run no races or randomised conditions",
             Gap::Checker(_) => "the stage's checker differs from the challenge's",
         }
@@ -356,6 +399,20 @@ mod tests {
     }
 
     #[test]
+    fn a_programs_pass_names_what_only_a_simulation_tests() {
+        for (challenge, untested) in [
+            ("percolator", "clock skew"),
+            ("broadcast-3c", "stretched partitions"),
+            ("broadcast-3d", "stretched partitions and 100 seeds"),
+            ("raft-kv", "1000 seeds"),
+        ] {
+            let pass = program_with(challenge, "", true);
+            assert!(pass.starts_with(&format!("node meets {challenge} with 5 seeds. ")), "{pass}");
+            assert!(pass.ends_with(&format!("Only a Rust stage also gets {untested}.")), "{pass}");
+        }
+    }
+
+    #[test]
     fn a_pass_with_a_gap_names_it_and_does_not_meet_the_challenge() {
         for (challenge, flags, draws, gap) in [
             ("broadcast-3c", "--node-count 1", true, "the added flags change"),
@@ -363,7 +420,6 @@ mod tests {
             ("broadcast-3c", "--reset-races", true, "the added flags change"),
             ("broadcast-3c", "", false, "no races"),
             ("paxos", "--no-cas", true, "turn off its checkpoints"),
-            ("paxos", "", true, "checkpoints run only for a Rust stage"),
         ] {
             let pass = program_with(challenge, flags, draws);
             assert!(pass.contains(gap) && !pass.contains("meets"), "{pass}");

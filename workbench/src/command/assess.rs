@@ -1,25 +1,35 @@
-//! The hidden `assess` command of a stage's simulation, with which `make test` decides whether the stage meets its challenge.
+//! The hidden `assess` commands, with which `make test` decides whether a server meets its challenge. A stage's
+//! simulation assesses that stage, and the workbench assesses a program in any language.
 
 use std::env;
+use std::path::PathBuf;
 
 use clap::Args;
+use runner::cluster::program::NodeCommand;
 use runner::console::{Terminal, print};
 use world::checker::Verdict;
 use world::error::Error;
 use world::numbers::whole;
 
 use super::exit::usage_status;
+use super::shared::node_program::check_for_processes;
+use super::shared::process_program::ProcessProgram;
+use super::shared::stale_program;
 use super::shared::status_line::StatusLine;
 use super::subprocess::runtime::until_ctrl_c;
 use super::subprocess::stage_program::StageProgram;
-use crate::assessment::{Assessed, Assessor, Assignment, Failure, ProgressListener, default_seeds};
+use crate::assessment::{Assessed, Assessor, Assignment, Failure, ProgressListener, Tester};
 use crate::options::Options;
+use crate::options::words::own;
 
-/// The exit status if the stage has passed, but not the whole challenge. `scripts/test.sh` doesn't count it as a failure.
+/// The exit status if the server has passed, but not the whole challenge. `scripts/test.sh` doesn't count it as a failure.
 const PARTIAL_PASS: u8 = 3;
 
 /// The exit status if a run had to be stopped. `scripts/test.sh` then skips the stage's own tests, which might never end.
 const UNFINISHED_RUN: u8 = 4;
+
+/// The exit status if the machine was too busy for a verdict. `scripts/test.sh` doesn't blame the program for that.
+const OVERLOADED: u8 = 5;
 
 /// Runs a challenge's checkpoints, sweep and rule tests, until one fails
 #[derive(Args)]
@@ -27,11 +37,54 @@ pub(super) struct AssessArguments {
     /// The name of this program's stage
     stage: String,
 
+    #[command(flatten)]
+    challenge: ChallengeArguments,
+}
+
+impl AssessArguments {
+    /// Prints the result. The exit status is 0 only if the stage meets its challenge.
+    pub fn run(self, terminal: Terminal) -> Result<u8, Error> {
+        // As in `watch`, the runs get a process of their own, which a server can hang or abort.
+        let this_program = env::current_exe().map_err(Error::system("find the simulation"))?;
+        let tester = StageProgram::of(self.stage.clone(), Some(this_program), terminal);
+        self.challenge.assess(Assessed::Stage(self.stage), &tester)
+    }
+}
+
+/// Runs a challenge's checkpoints and sweep with real processes, until a run fails
+#[derive(Args)]
+pub(super) struct ProcessAssessArguments {
+    /// The program to run as each node. Its arguments follow the flags, after a second `--`
+    #[arg(long, value_name = "PROGRAM")]
+    bin: PathBuf,
+
+    #[command(flatten)]
+    challenge: ChallengeArguments,
+}
+
+impl ProcessAssessArguments {
+    /// Prints the result. The exit status is 0 only if the program meets its challenge.
+    pub fn run(self) -> Result<u8, Error> {
+        let ProcessAssessArguments { bin, mut challenge } = self;
+        let flag_count = own(&challenge.flags).len();
+        let arguments = challenge.flags.drain(flag_count..).skip(1).collect();
+
+        let program =
+            ProcessProgram::new(NodeCommand { file: bin, arguments }, Terminal::detect())?;
+        program.clean()?;
+        stale_program::warn(&program.node.file);
+        challenge.assess(Assessed::Program(program.name()), &program)
+    }
+}
+
+// What to assess a server against. Don't make this a doc comment: clap would print it as the command's help.
+#[derive(Args)]
+struct ChallengeArguments {
     /// The name of the challenge
     #[arg(value_name = "CHALLENGE")]
     against: String,
 
-    /// How many seeds the stage must pass [default: 100, or 1000 for a challenge with --churn]
+    /// How many seeds the server must pass [default: as in `workbench watch`]
     #[arg(long, value_name = "NUMBER", value_parser = whole(1..=u64::MAX))]
     seeds: Option<u64>,
 
@@ -40,47 +93,44 @@ pub(super) struct AssessArguments {
     flags: Vec<String>,
 }
 
-impl AssessArguments {
-    /// Prints the result. The exit status is 0 only if the stage meets its challenge.
-    pub fn run(self, terminal: Terminal) -> Result<u8, Error> {
-        let AssessArguments { stage, against, seeds, flags } = self;
-        let subject = Assessed::Stage(stage.clone());
+impl ChallengeArguments {
+    /// Assesses `subject`, prints the result, and returns the exit status.
+    fn assess(self, subject: Assessed, tester: &impl Tester) -> Result<u8, Error> {
+        let ChallengeArguments { against, seeds, flags } = self;
         let assignment = Assignment { subject, challenge: Some(against), flags, draws: true };
         let requirements = &assignment.requirements()?;
         match Options::parse(requirements.flags.iter().map(String::as_str)) {
-            Ok(options) => check(&options)?,
+            Ok(options) => check(&options, &requirements.subject)?,
             Err(error) => return Ok(usage_status(&error)),
         }
-
-        // As in `watch`, the runs get a process of their own, which a server can hang or abort.
-        let this_program = env::current_exe().map_err(Error::system("find the simulation"))?;
-        let tester = &StageProgram::of(stage.clone(), Some(this_program), terminal);
-        let seeds = seeds.unwrap_or_else(|| default_seeds(&requirements.flags));
+        let seeds = seeds.unwrap_or_else(|| requirements.default_seeds());
 
         let (report, result) = until_ctrl_c(async {
-            let progress = &StageStatus { stage: &stage, line: &StatusLine::new() };
+            let stage = requirements.subject.name();
+            let progress = &StageStatus { stage, line: &StatusLine::new() };
             let assessor = Assessor { requirements, seeds, tester, progress };
             let assessment = assessor.assess().await?;
             Ok((assessor.report(&assessment).await?, assessment.result))
         })?;
         print(&report)?;
-        Ok(if result.as_ref().is_err_and(Failure::is_unfinished_run) {
-            UNFINISHED_RUN
-        } else if result.is_err() {
-            Verdict::Invalid.exit_status()
-        } else if requirements.has_wrong_checker() {
-            Verdict::Unknown.exit_status()
-        } else if !requirements.are_whole() {
-            PARTIAL_PASS
-        } else {
-            Verdict::Valid.exit_status()
+        Ok(match result {
+            Err(failure) if failure.is_unfinished_run() => UNFINISHED_RUN,
+            Err(Failure::Overloaded { .. }) => OVERLOADED,
+            Err(_) => Verdict::Invalid.exit_status(),
+            Ok(_) if requirements.has_wrong_checker() => Verdict::Unknown.exit_status(),
+            Ok(_) if !requirements.are_whole() => PARTIAL_PASS,
+            Ok(_) => Verdict::Valid.exit_status(),
         })
     }
 }
 
 /// Fails if a flag has no effect on an assessment.
-fn check(options: &Options) -> Result<(), Error> {
-    options.check()?;
+fn check(options: &Options, subject: &Assessed) -> Result<(), Error> {
+    if subject.is_simulated() {
+        options.check()?;
+    } else {
+        check_for_processes(options)?;
+    }
     options.check_sweep()?;
     if options.store.as_os_str() != "store" {
         return Err(Error::Asked(

@@ -6,6 +6,7 @@ use clap::Parser;
 use runner::cluster::reaper;
 
 use super::arguments::parse;
+use super::assess::ProcessAssessArguments;
 use super::challenges::ChallengesArguments;
 use super::check::CheckArguments;
 use super::compare::CompareArguments;
@@ -61,6 +62,8 @@ enum WorkbenchCommand {
     Remove(RemoveArguments),
     #[command(hide = true)]
     Outcomes(Box<ProcessOutcomesArguments>),
+    #[command(hide = true)]
+    Assess(ProcessAssessArguments),
     /// Kills any node processes that remain after the workbench itself was killed
     #[command(name = reaper::ARGUMENT, hide = true)]
     Reap {
@@ -76,6 +79,7 @@ pub fn workbench() -> ExitCode {
         Ok(WorkbenchCommand::Sweep(arguments)) => exit(arguments.run()),
         Ok(WorkbenchCommand::Shrink(arguments)) => exit(arguments.run()),
         Ok(WorkbenchCommand::Outcomes(arguments)) => exit(arguments.run()),
+        Ok(WorkbenchCommand::Assess(arguments)) => exit(arguments.run()),
         Ok(WorkbenchCommand::Challenges(arguments)) => exit(arguments.run()),
         Ok(WorkbenchCommand::Check(arguments)) => exit(arguments.run()),
         Ok(WorkbenchCommand::Compare(arguments)) => arguments.run(),

@@ -10,6 +10,7 @@ use super::outcomes::print_outcomes;
 use super::shared::node_program::{DrawByDefault, NodeProgram, check_for_processes};
 use super::shared::stale_program;
 use super::sweep::{SweepLimits, sweep};
+use crate::assessment::default_process_seeds;
 use crate::options::Options;
 use crate::process_pool::ProcessPool;
 use crate::sweep::Nodes;
@@ -45,7 +46,7 @@ impl ProcessSweepArguments {
     }
 
     fn seeds(&self) -> u64 {
-        self.seeds.unwrap_or_else(|| default_seeds(&self.options))
+        self.seeds.unwrap_or_else(|| default_process_seeds(&self.options))
     }
 
     pub(super) fn options(&self) -> Options {
@@ -58,12 +59,6 @@ impl ProcessSweepArguments {
         options.check_sweep()?;
         Ok((Nodes::Processes(ProcessPool::new(self.program.command())), options))
     }
-}
-
-/// The default number of seeds for real processes. It is lower if a latency target is set, because every run then lasts
-/// for the full time limit.
-pub(super) fn default_seeds(options: &Options) -> u64 {
-    if options.limits_latency() { 10 } else { 100 }
 }
 
 /// Runs a program with many seeds at once, and prints how each run ended

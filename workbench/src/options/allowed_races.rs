@@ -177,6 +177,19 @@ impl Options {
         }
         self
     }
+
+    /// What [`Options::for_processes`] removes, in words.
+    pub(crate) fn only_simulated(&self) -> Vec<&'static str> {
+        let real = self.clone().for_processes();
+        let mut removed = vec![];
+        if real.fault_flags.clock_skew != self.fault_flags.clock_skew {
+            removed.push("clock skew");
+        }
+        if real.races != self.races {
+            removed.push("stretched partitions");
+        }
+        removed
+    }
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! `workbench watch --bin`, outside a clone. The program is a script that starts one of this program's nodes.
+//! `workbench watch --bin` and `assess --bin`, outside a clone. The program is a script that starts one of this program's nodes.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -21,6 +21,7 @@ crate::tests![
     a_program_that_is_still_open_for_writing_is_retried,
     ctrl_c_shows_the_smallest_run_so_far,
     a_program_that_meets_its_challenge_can_continue_to_the_next,
+    watch_and_assess_run_a_programs_checkpoints,
     neither_a_change_nor_a_signal_leaves_a_process_behind,
     mistakes_are_rejected_before_anything_runs,
 ];
@@ -191,6 +192,46 @@ fn a_program_that_meets_its_challenge_can_continue_to_the_next() {
     });
     assert_contains(&watch.wait_for("valid")["headline"], "node meets large with 1 seed.");
     watch.end();
+}
+
+fn watch_and_assess_run_a_programs_checkpoints() {
+    let launcher =
+        launcher(WRONG, "--bin ./node --challenge small --seeds 1").with(|command, folder| {
+            let challenge = "small = -w echo --node-count 1 --time-limit 0.3 --rate 50";
+            let checkpoint = "workload = 'echo'\nnode-count = 1
+                steps = [{ at = 0, node = 'n0', op = 'echo', value = 'hello' }]";
+            let workbench = folder.join("project/workbench");
+            fs::create_dir_all(workbench.join("checkpoints/small")).expect("a folder");
+            fs::write(workbench.join("challenges.mk"), challenge).expect("a file");
+            fs::write(workbench.join("checkpoints/small/1-hello.toml"), checkpoint)
+                .expect("a file");
+            command
+        });
+    let watch = Watch::of(launcher);
+    let assess = || {
+        let make = r#"make run BIN=node FLAGS="--no-services -- quiet" DRAW=yes"#;
+        let mut command = command::workbench();
+        command.current_dir(watch.folder.join("project"));
+        command.args(["assess", "small", "--bin", "./node", "--seeds", "1", "--"]);
+        command.args(["--reproduce-with", make, "--no-services", "--", "quiet"]);
+        let output = command.output().expect("the workbench");
+        (output.status.code(), String::from_utf8_lossy(&output.stdout).into_owned())
+    };
+
+    watch.wait_for("invalid");
+    let (status, report) = assess();
+    assert_eq!(status, Some(1), "{report}");
+    assert!(report.starts_with("node quiet fails small"), "{report}");
+    let reproduce = r#"make run BIN=node SCENARIO=workbench/checkpoints/small/1-hello.toml FLAGS="-- quiet" SEED="#;
+    assert!(report.contains(reproduce), "{report}");
+
+    save(&watch.folder, GOOD);
+    assert_contains(&watch.wait_for("valid")["headline"], "node meets small with 1 seed.");
+    let (status, report) = assess();
+    assert_eq!(status, Some(0), "{report}");
+    let stdout = watch.end().stdout;
+    assert!(stdout.contains("Checkpoint 1 of 1 (hello) is not reached."), "{stdout}");
+    assert!(stdout.contains("Checkpoint 1 of 1 (hello) is reached."), "{stdout}");
 }
 
 /// Whether a node's parent is a sweep. If the sweep was killed before the node's script started, the parent is init or

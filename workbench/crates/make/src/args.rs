@@ -80,8 +80,7 @@ impl MakeArgs<'_> {
         let taken = if taken.is_empty() { " no variables" } else { &taken };
         let mut message = format!("{name}= has no effect on `{command}`, which takes{taken}");
         if name == Bin.name() {
-            message +=
-                "\nTo test a program, pass BIN= and CHALLENGE= to `make run` or `make sweep`";
+            message += "\nTo test a program, pass BIN= and CHALLENGE= to `make run` or `make test`";
         }
         reject(&message)
     }

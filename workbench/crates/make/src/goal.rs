@@ -127,7 +127,7 @@ impl Goal {
             Goal::Compare => &[Stage, From, Challenge, Seed, Seeds, Flags, Faults, Draw],
             Goal::New => &[Stage, From, Challenge],
             Goal::Remove => &[Stage],
-            Goal::Test => &[Stage, Challenge, Seed, Seeds, Flags],
+            Goal::Test => &[Stage, Challenge, Seed, Seeds, Flags, Bin],
             Goal::Prune => &[Keep],
             Goal::TestBrowser => &[Chromium],
             Goal::BookServe => &[Port, AllowedHost],

@@ -3,7 +3,7 @@
 //! ```text
 //! workbench-make GOAL 'ALL_GOALS' 'VARIABLES_SET_BY_THE_USER' CALLER_FOLDER [FLAG]…
 //! workbench-make --assess STAGE …            decides whether a stage meets its challenge, for `make test`;
-//!                                            the other arguments are those that follow a GOAL
+//!                                            with BIN=, STAGE is empty; the other arguments are those that follow a GOAL
 //! workbench-make --own-stages                lists the stages that the user has created
 //! workbench-make --failing-stages            lists the names of the stages that the book makes fail on purpose
 //! workbench-make --stage-packages            lists the packages of the tutorial's stages

@@ -22,6 +22,7 @@ use crate::challenge::challenges_file;
 use crate::command::exit::usage_status;
 use crate::command::shared::jobs::Jobs;
 use crate::command::shared::node_program::check_for_processes;
+use crate::command::shared::process_program::ProcessProgram;
 use crate::command::single_run::series::NoTestCount;
 use crate::command::subprocess::browser;
 use crate::command::subprocess::runtime::block_on;
@@ -222,11 +223,12 @@ impl WatchArguments {
         }
         let arguments = [&self.words[..], &self.watch.arguments, &self.rest].concat();
         let node = NodeCommand { file: program.to_owned(), arguments };
-        let program = WatchedProgram::new(node, self.watch.paths.clone(), terminal)?;
+        let program = ProcessProgram::new(node, terminal)?;
         let challenge = self.challenge.clone();
         let subject = Assessed::Program(program.name());
         let curriculum = Curriculum(Assignment { subject, challenge, flags, draws });
-        Ok((WatchSubject::Program(program), curriculum))
+        let watched = WatchedProgram::new(program, self.watch.paths.clone())?;
+        Ok((WatchSubject::Program(watched), curriculum))
     }
 }
 

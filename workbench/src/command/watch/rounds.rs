@@ -27,9 +27,8 @@ use super::round::Round;
 use super::round_outcome::{Observer, RoundKind, RoundOutcome};
 use super::screen::Screen;
 use super::subject::WatchSubject;
-use crate::assessment;
+use crate::assessment::Requirements;
 use crate::command::exit::print;
-use crate::command::process_sweep;
 use crate::command::shared::jobs::Jobs;
 use crate::command::shared::status_line::StatusLine;
 use crate::http::LocalServer;
@@ -73,13 +72,8 @@ enum Input {
 }
 
 impl Watch {
-    fn seeds(&self, flags: &[String]) -> u64 {
-        self.seeds.unwrap_or_else(|| match self.subject {
-            WatchSubject::Stage(_) => assessment::default_seeds(flags),
-            // If the flags are invalid, the number doesn't matter, because the sweep will report the error.
-            WatchSubject::Program(_) => Options::parse(flags.iter().map(String::as_str))
-                .map_or(1, |options| process_sweep::default_seeds(&options)),
-        })
+    fn seeds(&self, requirements: &Requirements) -> u64 {
+        self.seeds.unwrap_or_else(|| requirements.default_seeds())
     }
 
     /// Watches until Ctrl-C. `options` are the flags of the first round.
@@ -105,7 +99,7 @@ impl Watch {
 
         let requirements = curriculum.setup()?.requirements;
         let first = requirements.first_seed();
-        let last = first.saturating_add(self.seeds(&requirements.flags) - 1);
+        let last = first.saturating_add(self.seeds(&requirements) - 1);
         print_stderr(&format!("{}, seeds {first} to {last}\n{when}", options.introduction()));
         print_stderr(&format!("The page is at {address} (stop with Ctrl-C)"));
         options.without_effect().iter().for_each(|note| print_stderr(note));
@@ -228,7 +222,7 @@ impl Watch {
         page.start_round(&subject.name(), setup.requirements.title.as_deref(), hints);
         let observer =
             &Observers { page, screen, hints, lab: lab.as_deref(), progress: StatusLine::new() };
-        let seeds = self.seeds(&setup.requirements.flags);
+        let seeds = self.seeds(&setup.requirements);
         Round { subject, setup, seeds, jobs: self.jobs, observer, interruption }.run().await
     }
 }

@@ -13,9 +13,7 @@ use world::text::joined;
 use super::changes::FileChanges;
 use super::program::WatchedProgram;
 use crate::assessment::Tester;
-use crate::command::shared::shrinking::{
-    command_line, make_scenario_command, shrink_scenario_command,
-};
+use crate::command::shared::shrinking::{make_scenario_command, shrink_scenario_command};
 use crate::command::subprocess::stage_program::{StageProgram, stage_crate};
 use crate::options::Options;
 
@@ -37,7 +35,7 @@ impl WatchSubject {
     pub fn name(&self) -> String {
         match self {
             WatchSubject::Stage(program) => program.stage.clone(),
-            WatchSubject::Program(program) => program.name(),
+            WatchSubject::Program(watched) => watched.program.name(),
         }
     }
 
@@ -45,7 +43,7 @@ impl WatchSubject {
     pub fn store(&self) -> PathBuf {
         match self {
             WatchSubject::Stage(program) => Path::new(STORE).join(&program.stage),
-            WatchSubject::Program(program) => program.store(),
+            WatchSubject::Program(watched) => watched.program.store(),
         }
     }
 
@@ -53,7 +51,7 @@ impl WatchSubject {
     pub fn command(&self, name: &str, flags: &[String]) -> Command {
         match self {
             WatchSubject::Stage(program) => program.command(name, flags),
-            WatchSubject::Program(program) => program.command(name, flags),
+            WatchSubject::Program(watched) => watched.program.command(name, flags),
         }
     }
 
@@ -85,14 +83,14 @@ impl WatchSubject {
     pub fn test_command(&self, flags: &[&str]) -> String {
         match self {
             WatchSubject::Stage(program) => program.test_command(flags),
-            WatchSubject::Program(program) => command_line("test", flags, Some(&program.node)),
+            WatchSubject::Program(watched) => watched.program.test_command(flags),
         }
     }
 
     fn node(&self) -> Option<&NodeCommand> {
         match self {
             WatchSubject::Stage(_) => None,
-            WatchSubject::Program(program) => Some(&program.node),
+            WatchSubject::Program(watched) => Some(&watched.program.node),
         }
     }
 
@@ -107,14 +105,14 @@ impl WatchSubject {
                 let when = format!("after every save in {}/", folders.join("/ and "));
                 (FileChanges::of_stage(&folders, &program.simulate), when)
             }
-            WatchSubject::Program(program) => {
-                let paths = program.paths();
+            WatchSubject::Program(watched) => {
+                let paths = watched.paths();
                 let existing = paths.iter().filter(|path| path.exists());
                 let names = joined(existing.map(|path| quoted(path.display())), "or");
-                let names = if names.is_empty() { program.name() } else { names };
-                let folders = program.script_folders();
+                let names = if names.is_empty() { self.name() } else { names };
+                let folders = watched.script_folders();
                 let scripts = if folders.is_empty() { "" } else { ", or to a script nearby" };
-                let changes = FileChanges::of_program(program.candidates(), paths, folders);
+                let changes = FileChanges::of_program(watched.candidates(), paths, folders);
                 (changes, format!("after every change to {names}{scripts}"))
             }
         }

@@ -68,13 +68,21 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
     })
 }
 
-/// The part of `make test` that decides whether the stage in `MODULE=` meets its challenge.
+/// The part of `make test` that decides whether the stage in `MODULE=`, or the program in `BIN=`, meets its challenge.
 pub fn assess(make: &Context) -> Result<LastStep, MakeError> {
     let make = &Context { asked: &with_canonical_names(make), ..*make };
-    Ok(LastStep::Start(Box::new(runs::assess(make)?)))
+    let command = match make.asked.get(Variable::Bin) {
+        Some(_) => processes::assess(make)?,
+        None => runs::assess(make)?,
+    };
+    Ok(LastStep::Start(Box::new(command)))
 }
 
 fn check_test(make: &Context) -> Result<(), MakeError> {
+    if make.asked.get(Variable::Bin).is_some() {
+        make.node()?;
+        return make.challenge_flags().map(drop);
+    }
     // The starter has no challenge of its own, so it is only built.
     if make.asked.get(Variable::Stage) == Some(STARTER)
         && make.asked.get(Variable::Challenge).is_none()

@@ -1,11 +1,12 @@
-//! `make sweep`, `shrink` and `watch` with `BIN=`: the workbench runs that program as real processes. A stage that
+//! `make sweep`, `shrink`, `watch` and `test` with `BIN=`: the workbench runs that program as real processes. A stage that
 //! borrows a custom workload is swept and shrunk in the same way.
 
 use std::process::Command;
 
 use super::context::Context;
 use super::runs::{
-    last_flags, page_flags, scenario_or_challenge, seeds, single_run, workbench_and_node,
+    assessment_flags, last_flags, page_flags, scenario_or_challenge, seeds, single_run,
+    workbench_and_node,
 };
 use crate::error::MakeError;
 use crate::goal::Goal;
@@ -28,6 +29,12 @@ pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
     command.args(["--challenge", challenge]).args(seeds(asked)).args(page_flags(asked));
     command.args((!asked.draws()).then_some("--no-draw"));
     command.args(last_flags(make, &asked.single_run().without(Challenge)));
+    Ok(command)
+}
+
+pub(super) fn assess(make: &Context) -> Result<Command, MakeError> {
+    let mut command = with_program(make, &["assess", make.challenge()?], &make.challenge_flags()?)?;
+    command.args(seeds(make.asked)).arg("--").args(assessment_flags(make));
     Ok(command)
 }
 

@@ -117,10 +117,14 @@ pub(super) fn assess(make: &Context) -> Result<Command, MakeError> {
     let stage = check_assessment(make)?;
     let mut command = Command::new(simulation(make, stage, Profile::Dev)?);
     command.args(["assess", stage, make.challenge()?]).args(seeds(make.asked));
-    // `Goal::implies_draw` can't say that an assessment draws, because it also answers for `workbench test`.
-    let single_run = make.asked.single_run().without(Challenge).with(Draw, "yes");
-    command.arg("--").args(last_flags(make, &single_run));
+    command.arg("--").args(assessment_flags(make));
     Ok(command)
+}
+
+/// The flags that `make test` adds to the challenge's flags.
+pub(super) fn assessment_flags(make: &Context) -> Vec<String> {
+    // `Goal::implies_draw` can't say that an assessment draws, because it also answers for `workbench test`.
+    last_flags(make, &make.asked.single_run().without(Challenge).with(Draw, "yes"))
 }
 
 /// Fails if `make test` or `make watch` can't assess the stage in `MODULE=`. Returns that stage.

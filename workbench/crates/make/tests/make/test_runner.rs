@@ -118,6 +118,27 @@ fn a_stage_with_only_rule_tests_is_assessed_without_building_other_tests() {
 }
 
 #[test]
+fn a_program_is_assessed_by_the_workbench_without_any_rust_test() {
+    let folder = workspace();
+    let output =
+        folder.shell("make test BIN=/opt/node CHALLENGE=echo SEED=7 FLAGS='-- quiet'").succeeds();
+    assert_contains(&output, "\n  passed   the challenge of /opt/node\n");
+    assert_eq!(
+        folder.called("target/debug/workbench").unwrap(),
+        "assess echo --bin /opt/node -- --reproduce-with make run BIN=/opt/node FLAGS=\"-- quiet\" DRAW=yes \
+         --seed 7 -- quiet"
+    );
+    assert_eq!(calls(&folder), "");
+
+    for (status, result) in [(1, "FAILED"), (5, "ERROR ")] {
+        folder.program("target/debug/workbench", &format!("#!/bin/sh\nexit {status}\n"));
+        let output = folder.shell("make test BIN=/opt/node CHALLENGE=echo").fails();
+        assert_contains(&output, &format!("  {result}   the challenge of /opt/node"));
+    }
+    assert_contains(&folder.shell("make test BIN=/opt/node").fails(), "name a challenge");
+}
+
+#[test]
 fn a_teacher_can_choose_the_challenge_the_seeds_and_flags_of_one_stage() {
     let folder = workspace();
     folder

@@ -19,7 +19,7 @@ use world::text::wrap;
 use super::curriculum::RoundSetup;
 use super::failed_round::{FailedRound, FailurePart, failing_headline};
 use super::interruption::Interruption;
-use super::round_outcome::{Observer, RoundOutcome};
+use super::round_outcome::{Observer, RoundKind, RoundOutcome};
 use super::subject::WatchSubject;
 use crate::assessment::{Assessor, Failure, ProgressListener, RuleTests, SweepEnd, Swept, Tester};
 use crate::command::shared::jobs::Jobs;
@@ -82,8 +82,8 @@ impl<O: Observer> Round<'_, O> {
     /// Starts the description of a failure with the clues that don't come from a run.
     fn failed_round(&self, build: Option<&Build>) -> FailedRound {
         let mut advice = self.setup.requirements.advice();
-        if let WatchSubject::Program(program) = self.subject
-            && let Some(warning) = stale_program::describe(&program.node.file)
+        if let WatchSubject::Program(watched) = self.subject
+            && let Some(warning) = stale_program::describe(&watched.program.node.file)
         {
             advice += &wrap("warning: ", "  ", &warning);
         }
@@ -163,5 +163,9 @@ impl<O: Observer> Tester for Round<'_, O> {
 impl<O: Observer> ProgressListener for Round<'_, O> {
     fn doing(&self, what: &str) {
         self.observer.doing(what);
+    }
+
+    fn checkpoint_is_reached(&self, title: &str) {
+        self.observer.judged(RoundKind::Valid, &format!("{title} is reached."), "");
     }
 }

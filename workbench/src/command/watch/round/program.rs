@@ -15,13 +15,13 @@ use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome};
 impl<O: Observer> Round<'_, O> {
     pub(super) async fn run_program(
         &self,
-        program: &WatchedProgram,
+        watched: &WatchedProgram,
     ) -> Result<RoundOutcome, Error> {
-        if let Some(why) = program.missing() {
+        if let Some(why) = watched.missing() {
             return Ok(RoundOutcome::broken("The program is missing.", why));
         }
-        program.clean()?;
-        stale_program::warn(&program.node.file);
+        watched.program.clean()?;
+        stale_program::warn(&watched.program.node.file);
 
         let Assessment { result, swept } = self.assessor().assess().await?;
         match result {

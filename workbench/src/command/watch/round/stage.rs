@@ -74,7 +74,7 @@ impl<O: Observer> ProgressListener for StageProgress<'_, O> {
     }
 
     fn checkpoint_is_reached(&self, title: &str) {
-        self.round.observer.judged(RoundKind::Valid, &format!("{title} is reached."), "");
+        self.round.checkpoint_is_reached(title);
     }
 
     async fn first_seed_is_valid(&self) -> Result<(), Error> {
