@@ -63,6 +63,7 @@ impl DiagramArguments {
                 let (messages, run) =
                     (MessageWindow::open(store, None, usize::MAX)?, FinishedRun::read(store)?);
                 let explanation = run.explain()?;
+                let messages = messages.with_violation(&run, &explanation);
                 let violation =
                     FirstViolation::of(&run.info, &run.history, run.results.as_ref(), &explanation);
                 return Ok(busiest_window(&messages, &explanation, violation.as_ref()));

@@ -74,7 +74,7 @@ mod tests {
         };
         let messages =
             [message(2, 1, 1, 2), message(3, 1, 2, 4), message(1, 0, 3, 4), message(2, 3, 4, 5)];
-        let symptom = Symptom { node: 0, invoked: None, at: Time::from_millis(5), rank: 0 };
+        let symptom = Symptom { node: 0, invoked: None, at: Time::from_millis(5), operation: None };
         let past = CausalPast::of(&messages.each_ref(), &[symptom]);
         let at_start = [0, 1, 2, 3].map(|node| past.contains(Endpoint::Node(node), Time::ZERO));
         assert_eq!(at_start, [true, true, true, false]);

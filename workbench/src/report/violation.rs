@@ -13,7 +13,7 @@ use world::record::liveness::probes;
 use world::record::message::Message;
 use world::time::Time;
 use world::workload::Results;
-use world::workload::explanation::{ENDS, Explanation, Focus, FocusMessages};
+use world::workload::explanation::{Cited, ENDS, Explanation, Focus, FocusMessages};
 
 use crate::output::run_info::{RunInfo, RunOutcome};
 
@@ -25,12 +25,16 @@ type Pair<'a> = (&'a Operation, &'a Event, Option<&'a Event>);
 pub struct FirstViolation {
     /// The operations or messages that the violation is about.
     pub focus: Focus,
+    /// The operations that the explanation cites. If there are none, `focus` selects operations by their times.
+    pub(crate) cited: BTreeSet<Cited>,
     /// The time at which the violation starts.
     pub start: Time,
     /// The events at nodes that are part of the violation: two conflicting claims, a crash, or both.
     pub(crate) events: Vec<NodeEvent>,
     /// The operations that the violation's explanation relies on, as `(node, start time)`. Some may be outside `focus`.
     suspects: Vec<(String, Time)>,
+    /// See [`Evidence::keys`].
+    keys: Vec<String>,
 }
 
 /// A crash or a claim that is part of a violation. A *claim* is a node's statement that a key has a certain value.
@@ -49,22 +53,22 @@ pub(crate) struct Symptom {
     /// The operation's invocation time. `None` for a claim or a crash.
     pub invoked: Option<Time>,
     pub at: Time,
-    /// How many operations were invoked before this one, at the same node and in the same instant.
-    pub rank: usize,
+    /// The index of the operation's invocation in the history, if it is known.
+    pub operation: Option<usize>,
 }
 
 impl Symptom {
-    fn of(history: &History, (operation, invoked, completed): Pair) -> Symptom {
-        let earlier = history.pairs().take_while(|(other, ..)| other.invoked < operation.invoked);
-        let rank = earlier
-            .filter(|(other, start, _)| other.node == operation.node && start.time == invoked.time)
-            .count();
-        let at = completed.unwrap_or(invoked).time;
-        Symptom { node: operation.node, invoked: Some(invoked.time), at, rank }
+    fn of((operation, invoked, completed): Pair) -> Symptom {
+        Symptom {
+            node: operation.node,
+            invoked: Some(invoked.time),
+            at: completed.unwrap_or(invoked).time,
+            operation: Some(operation.invoked),
+        }
     }
 
     fn without_operation(node: usize, at: Time) -> Symptom {
-        Symptom { node, invoked: None, at, rank: 0 }
+        Symptom { node, invoked: None, at, operation: None }
     }
 
     /// Whether the symptom's node is the sender or the receiver of `message`.
@@ -82,6 +86,8 @@ pub(crate) struct Evidence {
     pub missing: Option<usize>,
     /// The final reads that reveal the violation, if `symptoms` has only the writes that caused it.
     pub final_reads: Vec<Symptom>,
+    /// The keys on which a violation among transactions happens.
+    pub keys: Vec<String>,
 }
 
 impl FirstViolation {
@@ -93,18 +99,22 @@ impl FirstViolation {
             let focus = Focus { words, messages: FocusMessages::AskedAt(vec![]) };
             return Some(FirstViolation {
                 focus,
+                cited: BTreeSet::new(),
                 start: crash.at,
                 events: vec![crash],
                 suspects: vec![],
+                keys: vec![],
             });
         };
         let events = node_events(info, explanation.of::<Conflict>().first().copied());
         let start = first.in_words(&info.partitions).at;
         Some(FirstViolation {
             focus: first.reason.focus(),
+            cited: first.reason.cited().into_iter().collect(),
             start,
             events,
             suspects: first.reason.suspects(),
+            keys: first.reason.deciding_keys(),
         })
     }
 
@@ -141,16 +151,29 @@ impl FirstViolation {
             completed.is_none_or(|event| event.failure.is_some())
                 && (never_ok.is_empty() || never_ok.contains(&invoked.f))
         });
-        let requests: Vec<(String, Time)> = failed.take(ENDS).map(request).collect();
+        let failed: Vec<Pair> = failed.take(ENDS).collect();
+        let cited =
+            failed.iter().map(|(operation, ..)| Cited::Operation(operation.invoked)).collect();
+        let requests: Vec<(String, Time)> = failed.into_iter().map(request).collect();
         let (words, start) = ("the first operations that failed".to_owned(), requests.first()?.1);
         let focus = Focus { words, messages: FocusMessages::AskedAt(requests) };
-        Some(FirstViolation { focus, start, events: vec![], suspects: vec![] })
+        Some(FirstViolation { focus, cited, start, events: vec![], suspects: vec![], keys: vec![] })
+    }
+
+    /// Whether the operation with this invocation is cited as a part of the violation.
+    pub(crate) fn cites(&self, invoked: usize) -> bool {
+        self.cited.contains(&Cited::Operation(invoked))
+            || self.cited.contains(&Cited::Commit(invoked))
     }
 
     /// The operations involved. If there are many, only the first and last few.
     pub fn operations<'a>(&self, info: &RunInfo, history: &'a History) -> Vec<Pair<'a>> {
         let is_involved = |&(operation, invoked, completed): &Pair| {
-            is_in_focus(&self.focus.messages, &info.nodes[operation.node], invoked, completed)
+            if self.cited.is_empty() {
+                is_in_focus(&self.focus.messages, &info.nodes[operation.node], invoked, completed)
+            } else {
+                self.cites(operation.invoked)
+            }
         };
         let mut operations: Vec<Pair> = history.pairs().filter(is_involved).collect();
         if operations.len() > 2 * ENDS {
@@ -161,22 +184,21 @@ impl FirstViolation {
 
     pub(crate) fn symptoms(&self, info: &RunInfo, history: &History) -> Vec<Symptom> {
         let operations = self.operations(info, history).into_iter();
-        self.symptoms_with(operations.map(|pair| Symptom::of(history, pair)).collect())
+        self.symptoms_with(operations.map(Symptom::of).collect())
     }
 
     /// Chooses what a replay highlights. If a value was lost, highlights the nodes whose last read is missing it.
     pub(crate) fn evidence(&self, info: &RunInfo, history: &History) -> Evidence {
         let FocusMessages::Value(value) = self.focus.messages else {
-            let reveals = |&(operation, invoked, completed): &Pair| {
-                let node = &info.nodes[operation.node];
-                invoked.is_final
-                    && self.suspects.contains(&(node.to_owned(), invoked.time))
-                    && !is_in_focus(&self.focus.messages, node, invoked, completed)
+            let reveals = |(operation, ..): &Pair| {
+                self.cited.contains(&Cited::FinalRead(operation.invoked))
+                    && !self.cites(operation.invoked)
             };
             let mut final_reads: Vec<_> =
-                history.pairs().filter(reveals).map(|pair| Symptom::of(history, pair)).collect();
+                history.pairs().filter(reveals).map(Symptom::of).collect();
             final_reads.sort_by_key(|read| read.at);
-            return Evidence { symptoms: self.symptoms(info, history), missing: None, final_reads };
+            let symptoms = self.symptoms(info, history);
+            return Evidence { symptoms, missing: None, final_reads, keys: self.keys.clone() };
         };
         let mut last_reads = vec![None; info.nodes.count()];
         for read @ (operation, _, completed) in history.pairs() {
@@ -184,9 +206,9 @@ impl FirstViolation {
                 last_reads[operation.node] = (!values.contains(value)).then_some(read);
             }
         }
-        let last_reads = last_reads.into_iter().flatten().map(|read| Symptom::of(history, read));
+        let last_reads = last_reads.into_iter().flatten().map(Symptom::of);
         let symptoms = self.symptoms_with(last_reads.collect());
-        Evidence { symptoms, missing: Some(value), final_reads: vec![] }
+        Evidence { symptoms, missing: Some(value), ..Evidence::default() }
     }
 
     /// The time at which the violation starts, and the time of its last symptom.

@@ -11,7 +11,7 @@ use workbench::sweep::judge_seed;
 use world::checker::Verdict;
 
 use super::explanation;
-use crate::support::{assert_contains, run_scenario, scenario_options, story_of};
+use crate::support::{assert_contains, marked_requests, run_scenario, scenario_options, story_of};
 
 const CORRECT: u8 = 0;
 const LATE_AT_THE_END: u8 = 1;
@@ -97,6 +97,15 @@ fn a_story_shows_each_request_of_a_consumer_with_its_own_reply() {
     assert_eq!(requests(run_scenario::<Log<CORRECT>>(TWO_CONSUMERS)), expected);
     expected[3] = r#"commit_offsets {"a":0} at n0: error 14: no, so not applied"#;
     assert_eq!(requests(run_scenario::<Log<REJECTS_COMMITS>>(TWO_CONSUMERS)), expected);
+}
+
+#[test]
+fn a_forgotten_commit_is_marked_at_the_commit_and_at_the_listing() {
+    let second_send =
+        r#"{ at = 2.5, worker = 0, op = "send", value = [["send", "a", 8]] }, { at = 3,"#;
+    let run = run_scenario::<Log<CORRECT>>(&TWO_CONSUMERS.replace("{ at = 3,", second_send));
+    let types = Vec::from_iter(marked_requests(&run).iter().map(|request| request["type"].clone()));
+    assert_eq!(types, ["commit_offsets", "list_committed_offsets"]);
 }
 
 #[test]

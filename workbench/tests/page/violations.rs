@@ -14,13 +14,16 @@ use tokio::time::sleep;
 use workbench::command::single_run::conclude::conclude;
 use workbench::lab::{Experiment, LabRun};
 use workbench::options::Options;
+use workbench::report::message_window::Window;
 use workbench::report::render::render_report;
+use workbench::report::replay::trace;
 use workbench::run::KeptJournal;
-use workbench::simulation::finish_run;
+use workbench::simulation::{JudgedRun, finish_run};
 use workbench::store::Store;
 use world::plan::scenario::ScenarioFile;
 
 use crate::page::stored::text;
+use crate::support::{marked_requests, run_scenario};
 
 const CONFLICTING_CLAIMS: u8 = 0;
 const CRASH: u8 = 1;
@@ -30,6 +33,7 @@ const UNSUPPORTED: u8 = 4;
 const MALFORMED_REPLY: u8 = 5;
 const UNWRITTEN_VALUE: u8 = 6;
 const SLOW_FIRST_REPLY: u8 = 7;
+const STORES_NOTHING: u8 = 8;
 
 /// n0 sends n1 a heartbeat every 50 ms. At 3 s it also sends `handover`, which causes a conflicting claim, or a
 /// crash at the next restart. Each node logs every message.
@@ -242,13 +246,30 @@ fn simultaneous_operations_have_different_marks() {
     let steps = "workload = 'txn-list-append'\nnode-count = 2
         steps = [{ at = 1, node = 'n1', op = 'txn', value = [['append', 1, 2]] },
             { at = 1, node = 'n1', op = 'txn', value = [['append', 1, 3]] }]";
-    let run = lab_run::<UNSUPPORTED>(ScenarioFile::new("the scenario", steps));
-    let mark = json!({"node": 1, "at": 10_000, "invoked": 10_000});
-    let second = json!({"node": 1, "at": 10_000, "invoked": 10_000, "rank": 1});
-    assert_eq!(run["trace"]["violation"]["marks"], json!([mark, second]));
+    let values = |run: JudgedRun| {
+        Vec::from_iter(marked_requests(&run).iter().map(|request| request["txn"][0][2].clone()))
+    };
+    assert_eq!(values(run_scenario::<Pair<UNSUPPORTED>>(steps)), [2, 3]);
+    // The marks are in the order of the replies.
+    assert_eq!(values(run_scenario::<Pair<SLOW_FIRST_REPLY>>(steps)), [3, 2]);
+}
 
-    // The rank follows the order of the requests, not of the replies.
-    let run = lab_run::<SLOW_FIRST_REPLY>(ScenarioFile::new("the scenario", steps));
-    let slow = json!({"node": 1, "at": 10_010, "invoked": 10_000});
-    assert_eq!(run["trace"]["violation"]["marks"], json!([second, slow]));
+/// The nodes store nothing. All writes share one instant, and so do all final reads.
+#[test]
+fn only_the_cited_write_and_the_final_reads_of_its_key_are_marked() {
+    let writes = (1..=12)
+        .map(|key| format!("{{ at = 1, node = 'n0', op = 'txn', value = [['w', {key}, 1]] }}"));
+    let run = run_scenario::<Pair<STORES_NOTHING>>(&format!(
+        "workload = 'txn-rw-register'\nnode-count = 2\nfinal-reads = true
+        consistency-models = ['read-uncommitted']\nsteps = [{}]",
+        Vec::from_iter(writes).join(", ")
+    ));
+    let marked = Vec::from_iter(marked_requests(&run).iter().map(|request| request["txn"].clone()));
+    let read = json!([1, 2, 3, 4].map(|key| json!(["r", key, null])));
+    assert_eq!(marked, [json!([["w", 1, 1]]), read.clone(), read]);
+    assert_contains(&trace(&run.whole_window()), &[r#""keys":["1"]"#]);
+
+    // A replay of only the final reads has the violation too.
+    let ending = Window { from: run.info.end, to: run.info.end };
+    assert_contains(&trace(&run.window(ending)), &[r#""violation":"#]);
 }

@@ -4,7 +4,9 @@ pub mod servers;
 
 use common::Handler;
 use runner::cluster::tasks::Program;
+use serde_json::Value as Json;
 use workbench::options::Options;
+use workbench::report::replay::trace;
 use workbench::report::traffic::Traffic;
 use workbench::shrink::story;
 use workbench::simulation::{JudgedRun, judge_run};
@@ -29,6 +31,25 @@ pub fn run_scenario<H: Handler>(text: &str) -> JudgedRun {
 
 pub fn story_of(run: &JudgedRun) -> String {
     story(&run.whole_window(), &run.recording.history)
+}
+
+/// The body of the request that each mark of the replay's violation names.
+pub fn marked_requests(run: &JudgedRun) -> Vec<Json> {
+    let trace: Json = serde_json::from_str(&trace(&run.whole_window())).unwrap();
+    let index = |number: &Json| number.as_u64().unwrap() as usize;
+    let mut values = trace["fields"].as_array().unwrap().iter();
+    let mut bodies = vec![];
+    for route in trace["route"].as_array().unwrap() {
+        let shape = &trace["shapes"][index(&trace["routes"][index(route)][2])];
+        let mut body = Json::Null;
+        for field in shape.as_array().unwrap() {
+            let value = field.get(1).or_else(|| values.next());
+            body[field[0].as_str().unwrap()] = value.unwrap().clone();
+        }
+        bodies.push(body);
+    }
+    let marks = trace["violation"]["marks"].as_array().unwrap();
+    marks.iter().map(|mark| bodies[index(&mark["request"])].clone()).collect()
 }
 
 pub fn traffic_of(run: &JudgedRun) -> Traffic {

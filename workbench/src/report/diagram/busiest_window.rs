@@ -33,7 +33,7 @@ const MAX_CLIENT_MESSAGES: usize = 24;
 /// - Without a violation, the window starts at the first undelivered message. If all messages were delivered, it starts
 ///   at the first message between servers. If servers sent each other nothing, it starts at the first request.
 ///
-/// `message_window` must cover the run from its start.
+/// `message_window` must cover the run from its start, and have the violation marked.
 pub fn busiest_window(
     message_window: &MessageWindow,
     explanation: &Explanation,
@@ -42,7 +42,7 @@ pub fn busiest_window(
     let mut messages: Vec<DiagramMessage> = DiagramMessage::all(message_window).collect();
     messages.sort_by_key(|message| (message.sent, message.id));
     if let Some(violation) = violation {
-        let subject = subject(&messages, &message_window.info.nodes, &violation.focus);
+        let subject = subject(&messages, message_window, violation);
         if subject.value.is_some() && !subject.messages.is_empty() {
             messages.retain(|message| subject.messages.contains(&message.id));
             let last =
@@ -98,7 +98,7 @@ fn with_causes(
         let Direction::Request(Endpoint::Node(node)) = request.part else { return None };
         let reply = own.iter().find(|reply| reply.answers(request));
         let at = reply.map_or(request.sent + UNANSWERED, |reply| reply.sent);
-        Some(Symptom { node, invoked: Some(request.sent), at, rank: 0 })
+        Some(Symptom { node, invoked: Some(request.sent), at, operation: None })
     };
     let symptoms = violation.symptoms_with(own.iter().filter_map(symptom).collect());
     // If the violation is about specific requests, omit other client messages. Otherwise, any request may be the cause.
@@ -125,8 +125,20 @@ fn fatal_kill(explanation: &Explanation) -> Option<Time> {
     missing.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from)).min()
 }
 
-fn subject(messages: &[DiagramMessage], nodes: &NodeNames, focus: &Focus) -> Subject {
-    let Focus { words, messages: shown } = focus.clone();
+fn subject(
+    messages: &[DiagramMessage],
+    window: &MessageWindow,
+    violation: &FirstViolation,
+) -> Subject {
+    let Focus { words, messages: shown } = violation.focus.clone();
+    let cited = window.marked_requests.iter().filter(|(operation, _)| violation.cites(**operation));
+    let cited: BTreeSet<u64> = cited.map(|(_, request)| *request).collect();
+    if !cited.is_empty() {
+        let chosen = choose(messages, |message| cited.contains(&message.id));
+        return Subject { words, value: None, messages: chosen };
+    }
+
+    let nodes = &window.info.nodes;
     let value = if let FocusMessages::Value(value) = shown { Some(value) } else { None };
     let chosen = choose(messages, |message| match &shown {
         FocusMessages::Value(value) => forwards(message, *value),

@@ -4,7 +4,7 @@ mod revealed;
 mod set_up;
 mod volume;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead};
 use std::time::Duration;
 
@@ -21,11 +21,10 @@ use world::record::message::{MessageRef, read_messages};
 use world::record::states::{NodeTrack, Track};
 use world::record::values_in::values_in;
 use world::time::Time;
-use world::workload::Explanation;
 
 use self::revealed::Revealed;
 pub(super) use self::volume::{MAX_BODY_BYTES, Volume};
-use super::violation::{Evidence, FirstViolation, NodeEvent, node_events};
+use super::violation::{Evidence, NodeEvent, node_events};
 use crate::output::run_info::RunInfo;
 use crate::output::whole_run::CONFLICT;
 use crate::run::{FinishedRun, read_states};
@@ -78,6 +77,8 @@ pub struct MessageWindow {
     pub(super) membership: Vec<(Time, MembershipEvent)>,
     /// The evidence for the run's first violation. The replay (the run's animation) highlights it.
     pub(super) evidence: Evidence,
+    /// For each of the violation's operations, by the index of its invocation: the ID of its request, if the window has it.
+    pub(super) marked_requests: BTreeMap<usize, u64>,
     /// What a read at each node would have returned over time. These results come from simulating the run again with
     /// extra reads. Empty if the run was simulated only once.
     pub(crate) held: Vec<(usize, Track)>,
@@ -143,18 +144,6 @@ impl MessageWindow {
         }
     }
 
-    /// Adds the first violation of `explanation`, so that a replay can highlight it.
-    pub(crate) fn with_violation(
-        self,
-        run: &FinishedRun,
-        explanation: &Explanation,
-    ) -> MessageWindow {
-        let FinishedRun { info, history, results, .. } = run;
-        let violation = FirstViolation::of(info, history, results.as_ref(), explanation);
-        let evidence = violation.map(|violation| violation.evidence(info, history));
-        MessageWindow { evidence: evidence.unwrap_or_default(), ..self }
-    }
-
     /// Like [`MessageWindow::of`], but reads only a journal (the record of all messages), so the result has no disks or
     /// node states. Fails if [`read_messages`] fails.
     pub fn read(
@@ -188,6 +177,7 @@ impl MessageWindow {
             conflict: None,
             membership: vec![],
             evidence: Evidence::default(),
+            marked_requests: BTreeMap::new(),
             held: vec![],
             limit,
             volume: Volume::default(),

@@ -32,7 +32,7 @@ mod overload;
 mod period;
 mod quote;
 mod reconfigurations;
-mod requests;
+pub(super) mod requests;
 mod stored;
 
 pub(crate) use activity::disk_notes;

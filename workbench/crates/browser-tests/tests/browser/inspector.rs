@@ -12,6 +12,7 @@ crate::tests![
     the_inspector_shows_state_disk_and_log_lines_and_covers_nothing,
     a_violation_is_marked_from_the_message_that_completes_it,
     a_mark_shows_its_own_operation_among_simultaneous_ones,
+    the_mark_of_a_long_transaction_shows_the_deciding_key,
     cards_wrap_ballots_and_maps_instead_of_truncating_them,
 ];
 
@@ -155,12 +156,34 @@ async fn a_mark_shows_its_own_operation_among_simultaneous_ones(browser: &Browse
     // Of three requests, the second is answered at once, the first 1 ms later, and the third never.
     (trace["ended"], trace["flight"]) = (json!([5000, 0, 0, 0, 10]), json!([0, 0, 0, 0, 0]));
     (trace["fate"], trace["fields"]) = (json!("ddddd"), json!([1, 2, 3, 2, "b", 1, "a"]));
-    let mark = |at: u32, rank: u32| json!({"node": 0, "at": at, "invoked": 5000, "rank": rank});
+    let mark =
+        |at: u32, request: u32| json!({"node": 0, "at": at, "invoked": 5000, "request": request});
     trace["violation"] = json!({"marks": [mark(5010, 0), mark(5010, 2)]});
     let page = open_trace(browser, LAPTOP, &trace).await?;
     press(&page, "v").await?;
     let rows = ["a", "no reply"].map(|reply| format!("violation: generate →\u{a0}{reply}"));
     assert_eq!(card(&page, "n0").await?[..2], rows);
+    page.close().await
+}
+
+async fn the_mark_of_a_long_transaction_shows_the_deciding_key(browser: &Browser) -> Result<()> {
+    let mut trace = empty_trace(1);
+    trace["shapes"] = json!([
+        [["type", "txn"], ["msg_id"], ["txn"]],
+        [["type", "txn_ok"], ["in_reply_to"], ["txn"]],
+    ]);
+    (trace["routes"], trace["route"]) = (json!([[-1, 0, 0], [0, -1, 1]]), json!([0, 1]));
+    (trace["ended"], trace["flight"]) = (json!([5000, 0]), json!([0, 0]));
+    let request = [7, 8, 9, 10].map(|key| json!(["r", key, null]));
+    let reply = [7, 8, 9, 10].map(|key| json!(["r", key, [1, 2, 3, 4, 5, key, key]]));
+    (trace["fate"], trace["fields"]) = (json!("dd"), json!([1, request, 1, reply]));
+    // As in the traces of earlier releases, the mark names no request.
+    trace["violation"] =
+        json!({"marks": [{"node": 0, "at": 5000, "invoked": 5000}], "keys": ["8"]});
+    let page = open_trace(browser, LAPTOP, &trace).await?;
+    press(&page, "v").await?;
+    let row = "violation: read key 8 and 3 more →\u{a0}[7 items, 8 repeated]";
+    assert_eq!(card(&page, "n0").await?[0], row);
     page.close().await
 }
 

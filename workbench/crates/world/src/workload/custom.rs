@@ -9,7 +9,7 @@ use std::io::{self, BufRead};
 use serde::Serialize;
 use serde_json::Value as Json;
 
-use super::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
+use super::explanation::{Cited, Explanation, Focus, FocusMessages, Paragraph, Reason};
 use super::{Workload, WorkloadOptions, WorkloadResults};
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
@@ -137,6 +137,9 @@ struct ExplainedObjection {
 
 #[derive(Debug, Serialize)]
 struct CitedOperation {
+    /// The index of the invocation in the history.
+    #[serde(skip)]
+    invoked: usize,
     node: String,
     request: String,
     outcome: String,
@@ -156,6 +159,7 @@ impl CitedOperation {
         let phase = if invoked.is_final { "final " } else { "" };
         let request = format!("{phase}{} {}", invoked.f, in_words(&invoked.value));
         CitedOperation {
+            invoked: operation.invoked,
             node: nodes[operation.node].to_owned(),
             request: request.trim_end().to_owned(),
             outcome,
@@ -178,7 +182,7 @@ impl Reason for ExplainedObjection {
         let last = self.operations.iter().map(|operation| operation.at).max();
         let mut paragraph = Paragraph::why(self.statement.clone(), last.unwrap_or_default());
         paragraph.lines.extend(self.message.lines().map(|line| cut(line, MAX_MESSAGE_CHARS)));
-        for CitedOperation { node, request, outcome, at, until } in &self.operations {
+        for CitedOperation { node, request, outcome, at, until, .. } in &self.operations {
             let [request, outcome] = [request, outcome].map(|body| cut(body, MAX_BODY_CHARS));
             let until = until.filter(|until| until.to_string() != at.to_string());
             let when = until.map_or(format!("at {at}"), |until| format!("from {at} to {until}"));
@@ -191,5 +195,9 @@ impl Reason for ExplainedObjection {
         let requests = self.operations.iter().map(|cited| (cited.node.clone(), cited.at));
         let words = "the operations that the checker cites".to_owned();
         Focus { words, messages: FocusMessages::AskedAt(requests.collect()) }
+    }
+
+    fn cited(&self) -> Vec<Cited> {
+        self.operations.iter().map(|cited| Cited::Operation(cited.invoked)).collect()
     }
 }

@@ -42,7 +42,7 @@ use crate::text::{ID, counted, cut, cut_apart};
 use crate::time::Time;
 use crate::workload::causes::rounding::was_rounded;
 use crate::workload::client::{fields, read};
-use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
+use crate::workload::explanation::{Cited, Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::{
     CheckedWorkload, Client, Exchange, Explanation, Input, MalformedReply, Request, Session,
     SessionOptions, Workload, WorkloadResults,
@@ -231,6 +231,9 @@ pub struct WrongEcho {
     pub node: String,
     /// The payload that the client sent.
     pub asked: JsonValue,
+    /// The index of the invocation in the history.
+    #[serde(skip)]
+    pub invoked: usize,
     /// When the request was sent.
     pub at: Time,
     /// The payload that the node returned, or `None` if it replied with an error.
@@ -249,6 +252,7 @@ impl WrongEcho {
         WrongEcho {
             node: error.node.clone(),
             asked: payload(&error.invocation),
+            invoked: error.invocation.index,
             at: error.invocation.time,
             answered: error.completion.failure.is_none().then(|| payload(&error.completion)),
             error: error.completion.failure.as_ref().map(Failure::in_words),
@@ -297,5 +301,9 @@ impl Reason for WrongEcho {
     fn focus(&self) -> Focus {
         let words = format!("how {} replied to {}", self.node, cut(&self.asked, ID));
         Focus { words, messages: FocusMessages::Requests(self.asked.clone(), vec![self.at]) }
+    }
+
+    fn cited(&self) -> Vec<Cited> {
+        vec![Cited::Operation(self.invoked)]
     }
 }

@@ -87,5 +87,6 @@ declare function make(tag: string, attributes?: object, ...children: (Node | str
 declare function button(picture: string, label: string, keys: string): HTMLElement;
 declare function describeMessage(trace: PlayerTrace, message: number): string;
 declare function seconds(time: number): string;
+declare function listed(names: string[]): string;
 declare function counted(count: number, thing: string): string;
 declare function countUpTo(numbers: ArrayLike<number>, limit: number): number;

@@ -167,15 +167,32 @@ const summarise = (trace, message) =>
   truncated(requestText(trace.type(message), trace.payload(message)), LONGEST_LABEL);
 
 /**
- * What a reply adds to its request: `ok`, `timeout`, or the value that was read.
- * @type {(trace: PlayerTrace, reply: number) => string}
+ * What a transaction has read. A long list keeps the first element that it has twice.
+ * @type {(value: Json) => string}
  */
-const summariseOutcome = (trace, reply) => {
+const readText = (value) => {
+  if (!Array.isArray(value) || value.length <= LONGEST_LIST) return valueText(value);
+  const seen = new Set();
+  for (const element of value.map(valueText)) {
+    if (seen.has(element)) return `[${value.length} items, ${element} repeated]`;
+    seen.add(element);
+  }
+  return valueText(value);
+};
+
+/**
+ * What a reply adds to its request: `ok`, `timeout`, or the value that was read. `isShown` selects a transaction's reads.
+ * @type {(trace: PlayerTrace, reply: number, isShown?: (operation: Json) => boolean) => string}
+ */
+const summariseOutcome = (trace, reply, isShown = () => true) => {
   const payload = trace.payload(reply);
   if (trace.type(reply) === "error") return errorName(payload.code);
   if (Array.isArray(payload.txn)) {
-    const reads = payload.txn.filter(Array.isArray).filter(([f]) => f === "r");
-    return reads.map(([, , value = null]) => valueText(value)).join(", ") || "ok";
+    const reads = payload.txn
+      .filter(isShown)
+      .filter(Array.isArray)
+      .filter(([f]) => f === "r");
+    return reads.map(([, , value = null]) => readText(value)).join(", ") || "ok";
   }
   const text = payloadText(payload);
   return text && text !== payloadText(trace.payload(trace.request[reply])) ? text : "ok";

@@ -74,7 +74,7 @@ class Trace {
     this.findInits();
     this.spread();
     const { violation } = json;
-    this.violation = violation ? readViolation(this, violation.marks.map(readMarkTimes), violation.missing) : undefined;
+    this.violation = violation ? readViolation(this, violation.marks.map(readMarkTimes), violation) : undefined;
   }
 
   readMessages({ routes, route, shapes, fields, flight, ended }) {

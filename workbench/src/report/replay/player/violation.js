@@ -5,7 +5,10 @@
 
 /**
  * A mark as a trace stores it, with times in seconds.
- * @typedef {{ node: number, at: number, invoked?: number, rank?: number, claim?: [string, string] }} StoredMark
+ * @typedef {{ node: number, at: number, invoked?: number, request?: number, claim?: [string, string] }} StoredMark
+ *
+ * What a violation is about: a lost value, or keys of transactions.
+ * @typedef {{ missing?: number, keys?: string[] }} ViolationSubject
  *
  * `after` is the message of its instant that completes a mark.
  * @typedef {{ node: number, at: number, after: number, text: string }} ViolationMark
@@ -20,9 +23,6 @@
  * @property {number} [value]
  */
 
-/** In a real run, the history and the journal can disagree about a time by this many seconds. */
-const TIME_TOLERANCE = 0.002;
-
 /** The keys of the claims that Raft servers make. */
 const ENTRY_CLAIM = /^term of entry (\d+)$/;
 const LEADER_CLAIM = /^leader of term (\d+)$/;
@@ -35,33 +35,52 @@ const claimText = (name, [key, value]) => {
 };
 
 /**
- * The reply that ends a marked operation or, if it has none, its request.
- * @type {(trace: PlayerTrace, node: number, invoked: number, at: number, rank: number) => number | undefined}
+ * The request of a mark that names none, as in the traces of earlier releases. Undefined if several could be meant.
+ * @type {(trace: PlayerTrace, node: number, invoked: number) => number | undefined}
  */
-const findExchange = (trace, node, invoked, at, rank) => {
-  const error = (/** @type {number} */ request) => Math.abs(trace.sent[request] - invoked);
-  const isMarked = (/** @type {number} */ request) =>
-    trace.src[request] < 0 &&
-    trace.dest[request] === node &&
-    !trace.isSetup(request) &&
-    error(request) <= TIME_TOLERANCE;
-  const messages = trace.endedBetween(invoked - TIME_TOLERANCE, at + TIME_TOLERANCE);
-  const request = messages.filter(isMarked).sort((one, other) => error(one) - error(other))[rank];
-  if (request === undefined) return undefined;
-  return messages.find((reply) => trace.request[reply] === request && trace.arrives(reply)) ?? request;
+const onlyRequest = (trace, node, invoked) => {
+  const requests = trace
+    .endedBetween(invoked, invoked)
+    .filter((message) => trace.src[message] < 0 && trace.dest[message] === node && !trace.isSetup(message));
+  return requests.length === 1 ? requests[0] : undefined;
 };
 
-/** @type {(trace: PlayerTrace, mark: StoredMark, missing?: number) => ViolationMark} */
-const readMark = (trace, { node, at, invoked, rank = 0, claim }, missing) => {
+/**
+ * The reply that a client has received by the time `at`, if any.
+ * @type {(trace: PlayerTrace, request: number, at: number) => number | undefined}
+ */
+const findReply = (trace, request, at) =>
+  trace.endedBetween(trace.sent[request], at).find((reply) => trace.request[reply] === request && trace.arrives(reply));
+
+/**
+ * A request and its outcome. Of a transaction that is too long for a card, only the operations on `keys` are shown.
+ * @type {(trace: PlayerTrace, request: number, reply: number | undefined, keys: string[]) => string}
+ */
+const exchangeText = (trace, request, reply, keys) => {
+  const { txn } = trace.payload(request);
+  const operations = Array.isArray(txn) ? txn : [];
+  const isDeciding = (/** @type {Json} */ operation) =>
+    Array.isArray(operation) && keys.includes(valueText(operation[1]));
+  const deciding = operations.filter(isDeciding);
+  const isAbridged = deciding.length > 0 && payloadText({ txn: operations }).length > LONGEST_LABEL;
+
+  const outcome =
+    reply === undefined ? "no reply" : summariseOutcome(trace, reply, isAbridged ? isDeciding : undefined);
+  if (!isAbridged) return `${summariseRequest(trace, request)} →\u00a0${outcome}`;
+  const omitted = operations.length - deciding.length;
+  const shown = truncated(payloadText({ txn: deciding }), LONGEST_LABEL);
+  return `${shown}${omitted ? ` and ${omitted} more` : ""} →\u00a0${outcome}`;
+};
+
+/** @type {(trace: PlayerTrace, mark: StoredMark, subject: ViolationSubject) => ViolationMark} */
+const readMark = (trace, { node, at, invoked, request, claim }, { missing, keys }) => {
   if (invoked !== undefined) {
-    const exchange = findExchange(trace, node, invoked, at, rank);
-    const isReply = exchange !== undefined && trace.dest[exchange] < 0;
-    const mark = { node, at, after: isReply && trace.ended[exchange] === at ? exchange : -1 };
+    request ??= onlyRequest(trace, node, invoked);
+    const reply = request === undefined ? undefined : findReply(trace, request, at);
+    const mark = { node, at, after: reply !== undefined && trace.ended[reply] === at ? reply : -1 };
     if (missing !== undefined) return { ...mark, text: `read is missing value ${missing}` };
-    if (exchange === undefined) return { ...mark, text: `request at ${seconds(invoked)}` };
-    const request = isReply ? trace.request[exchange] : exchange;
-    const outcome = isReply ? summariseOutcome(trace, exchange) : "no reply";
-    return { ...mark, text: `${summariseRequest(trace, request)} →\u00a0${outcome}` };
+    if (request === undefined) return { ...mark, text: `request at ${seconds(invoked)}` };
+    return { ...mark, text: exchangeText(trace, request, reply, keys ?? []) };
   }
   const lastDelivery = trace.deliveriesAt(node, at).at(-1) ?? -1;
   if (!claim) return { node, at, after: lastDelivery, text: "crashed" };
@@ -72,9 +91,9 @@ const readMark = (trace, { node, at, invoked, rank = 0, claim }, missing) => {
   return { node, at, after: log?.after?.[line] ?? lastDelivery, text: claimText(trace.nameOf(node), claim) };
 };
 
-/** @type {(trace: PlayerTrace, stored: StoredMark[], missing?: number) => Violation} */
-const readViolation = (trace, stored, missing) => {
-  const marks = stored.map((mark) => readMark(trace, mark, missing));
+/** @type {(trace: PlayerTrace, stored: StoredMark[], subject: ViolationSubject) => Violation} */
+const readViolation = (trace, stored, subject) => {
+  const marks = stored.map((mark) => readMark(trace, mark, subject));
   const { at } = marks[marks.length - 1];
   const index = ENTRY_CLAIM.exec(stored.find(({ claim }) => claim)?.claim?.[0] ?? "")?.[1];
   return {
@@ -83,13 +102,23 @@ const readViolation = (trace, stored, missing) => {
     nodes: [...new Set(marks.map(({ node }) => node))],
     marks,
     index: index === undefined ? undefined : Number(index),
-    value: missing,
+    value: subject.missing,
   };
 };
 
-/** @type {(trace: PlayerTrace, violation: Violation) => string} */
-const describeViolation = (trace, { marks }) =>
-  `Violation. ${marks.map(({ node, at, text }) => `${trace.nameOf(node)} at ${seconds(at)}: ${text}.`).join(" ")}`;
+/**
+ * Nodes with the same mark share a sentence, because every node of a large cluster may have one.
+ * @type {(trace: PlayerTrace, violation: Violation) => string}
+ */
+const describeViolation = (trace, { marks }) => {
+  /** @type {Map<string, Set<string>>} */
+  const names = new Map();
+  for (const { node, at, text } of marks) {
+    const words = `at ${seconds(at)}: ${text}.`;
+    names.set(words, (names.get(words) ?? new Set()).add(trace.nameOf(node)));
+  }
+  return `Violation. ${[...names].map(([words, nodes]) => `${listed([...nodes])} ${words}`).join(" ")}`;
+};
 
 /**
  * Draws the sign of a violation: a triangle with an exclamation mark.

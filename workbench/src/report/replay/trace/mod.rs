@@ -166,7 +166,7 @@ pub fn trace(message_window: &MessageWindow) -> String {
         standings: standings(&message_window.membership, nodes),
         logs: logs(message_window, &messages),
         states: states(message_window, &messages, &services, to),
-        violation: TraceViolation::of(message_window, to),
+        violation: TraceViolation::of(message_window, &messages, to),
         left_out: message_window.left_out,
         ..Trace::default()
     };

@@ -45,6 +45,12 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
     /// What a picture of the violation should show.
     fn focus(&self) -> Focus;
 
+    /// The operations that `in_words` cites. A node and a time don't identify an operation, because many can share both.
+    /// If the list is empty, a report shows all operations at the moments in [`Reason::focus`].
+    fn cited(&self) -> Vec<Cited> {
+        vec![]
+    }
+
     /// The nodes that may have caused the violation by being killed or paused. Return an empty list if `in_words`
     /// already describes these outages.
     ///
@@ -56,6 +62,11 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
 
     /// The keys that the violation's transactions read or write.
     fn keys(&self) -> Vec<String> {
+        vec![]
+    }
+
+    /// The subset of [`Reason::keys`] on which the violation happens.
+    fn deciding_keys(&self) -> Vec<String> {
         vec![]
     }
 
@@ -108,6 +119,17 @@ impl<R: Reason> From<R> for Explained {
     fn from(reason: R) -> Explained {
         Explained::new(reason, [])
     }
+}
+
+/// An operation that an explanation cites, identified by the index of its invocation in the history.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Cited {
+    /// An operation that is part of the violation.
+    Operation(usize),
+    /// A `poll` that is cited for the `commit_offsets` request which ends it.
+    Commit(usize),
+    /// A final read that reveals what earlier operations have done.
+    FinalRead(usize),
 }
 
 /// What a picture of a violation shows.

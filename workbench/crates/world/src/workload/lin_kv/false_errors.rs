@@ -16,7 +16,7 @@ use crate::record::history::History;
 use crate::record::partitions::PartitionRecord;
 use crate::text::counted;
 use crate::workload::checks::{Check, Priority};
-use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
+use crate::workload::explanation::{Cited, Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::imported::Notation;
 use crate::workload::{CheckedWorkload, Explanation, Input};
 
@@ -106,5 +106,9 @@ impl Reason for FalseError {
         let replies = [&self.proof, &self.failed].into_iter().filter_map(ShownOperation::reply);
         let words = format!("what nodes returned for key {}", self.key);
         Focus { words, messages: FocusMessages::Answers(replies.collect()) }
+    }
+
+    fn cited(&self) -> Vec<Cited> {
+        vec![Cited::Operation(self.proof.invoked), Cited::Operation(self.failed.invoked)]
     }
 }

@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use crate::names::NodeNames;
 use crate::time::Time;
+use crate::workload::explanation::Cited;
 use crate::workload::kafka::check::anomaly::{Commit, WrongCommit};
 use crate::workload::kafka::check::known_log::KnownLog;
 
@@ -30,6 +31,9 @@ pub struct BrokenCommit {
     pub committed: Option<(i64, String, Time)>,
     /// The offsets to show. These are `listed` and the committed offset, plus the offsets between them if there's room.
     pub offsets: Vec<i64>,
+    /// The commit, if any, and the request that listed the offset.
+    #[serde(skip)]
+    pub cited: Vec<Cited>,
 }
 
 impl BrokenCommit {
@@ -53,6 +57,8 @@ impl BrokenCommit {
         };
         offsets.sort();
         offsets.dedup();
+        let commit = wrong.commit.map(|commit| Cited::Commit(commit.poll.invocation.index));
+        let listing = Cited::Operation(wrong.assign.invocation.index);
         BrokenCommit {
             anomaly,
             key: key.to_owned(),
@@ -61,6 +67,7 @@ impl BrokenCommit {
             listed: wrong.listed,
             committed,
             offsets,
+            cited: commit.into_iter().chain([listing]).collect(),
         }
     }
 }

@@ -58,6 +58,9 @@ pub struct BrokenLog {
 pub struct LogAnswer {
     /// The node.
     pub node: String,
+    /// The index of the invocation in the history.
+    #[serde(skip)]
+    pub invoked: usize,
     /// When the client sent the request.
     pub asked: Time,
     /// When the node answered, or the client gave up.
@@ -278,6 +281,7 @@ impl LogAnswer {
         };
         LogAnswer {
             node: nodes[by.node].to_owned(),
+            invoked: by.invocation.index,
             asked: by.invocation.time,
             at: by.completion.time,
             message: message.clone(),

@@ -8,7 +8,7 @@ use crate::json::value::JsonValue;
 use crate::record::partitions::PartitionRecord;
 use crate::text::{counted, joined};
 use crate::time::Time;
-use crate::workload::explanation::{Bar, Bars, Focus, FocusMessages, Paragraph, Reason};
+use crate::workload::explanation::{Bar, Bars, Cited, Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::lin_kv::check::key_history::KeyAction;
 
 /// An explanation describes at most this many indeterminate writes, and at most this many rejected writes.
@@ -94,6 +94,11 @@ impl Reason for ImpossibleAnswers {
         let answers = self.shown().chain(&self.order).filter_map(ShownOperation::reply);
         let words = format!("what nodes returned for key {}", self.key);
         Focus { words, messages: FocusMessages::Answers(answers.collect()) }
+    }
+
+    fn cited(&self) -> Vec<Cited> {
+        let ended = self.shown().chain(&self.order).filter(|operation| operation.ended.is_some());
+        ended.map(|operation| Cited::Operation(operation.invoked)).collect()
     }
 
     /// The nodes whose outages may explain the contradiction. A node can lose a write at any time, so any outage before

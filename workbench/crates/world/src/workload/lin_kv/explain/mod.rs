@@ -65,6 +65,9 @@ pub struct ShownOperation {
     pub node: String,
     /// What the operation wrote or, for a read, what it returned.
     pub action: KeyAction,
+    /// The index of the invocation in the history.
+    #[serde(skip)]
+    pub invoked: usize,
     /// When the client sent the request.
     pub asked: Time,
     /// When the operation ended, if it did.
@@ -265,6 +268,7 @@ impl ShownOperation {
         ShownOperation {
             node: nodes[operation.node].to_owned(),
             action: operation.action.clone(),
+            invoked: operation.invocation.index,
             asked: operation.invocation.time,
             ended: operation.completion.map(|event| event.time),
             failure: failure.map(describe),

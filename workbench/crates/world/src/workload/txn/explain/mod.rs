@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 
 use super::check::evidence::{Dependency, Evidence};
 use super::check::graph::Relation;
-use super::check::transaction::{StepId, Transactions, ValueId};
+use super::check::transaction::{KeyId, StepId, Transactions, ValueId};
 
 impl Transactions {
     /// Whether a cycle depends on what follows a list with duplicates. Such a list doesn't end at one position of its
@@ -58,6 +58,30 @@ impl Transactions {
         }
     }
 
+    /// The keys on which the anomaly in the `evidence` happens.
+    fn deciding_keys(&self, evidence: &Evidence) -> Vec<KeyId> {
+        match evidence {
+            Evidence::Certain | Evidence::NeverShown { .. } | Evidence::Altered(_) => vec![],
+            Evidence::Cycle(links) => {
+                let on_keys =
+                    links.iter().filter(|link| !matches!(link.relation, Relation::Ordered(_)));
+                without_duplicates(on_keys.map(|link| self.micro_operation(link.before).key))
+            }
+            Evidence::Seen { read, .. }
+            | Evidence::Missing { read, .. }
+            | Evidence::Unwritten(read)
+            | Evidence::Unexpected { read, .. }
+            | Evidence::Early { read, .. }
+            | Evidence::Repeated { read, .. } => vec![self.micro_operation(*read).key],
+            Evidence::Collision { key, .. }
+            | Evidence::Kept { key, .. }
+            | Evidence::Lists { key, .. }
+            | Evidence::Diverged { key, .. }
+            | Evidence::LostWrite { key, .. }
+            | Evidence::Versions { key, .. } => vec![*key],
+        }
+    }
+
     /// The writer of each read's result, in the order of `reads` and without duplicates.
     fn writers(&self, reads: &[StepId]) -> Vec<usize> {
         without_duplicates(reads.iter().filter_map(|read| self.writer(*read)))
@@ -70,7 +94,7 @@ impl Transactions {
     }
 }
 
-fn without_duplicates(transactions: impl Iterator<Item = usize>) -> Vec<usize> {
+fn without_duplicates(indices: impl Iterator<Item = usize>) -> Vec<usize> {
     let mut seen = BTreeSet::new();
-    transactions.filter(|transaction| seen.insert(*transaction)).collect()
+    indices.filter(|index| seen.insert(*index)).collect()
 }

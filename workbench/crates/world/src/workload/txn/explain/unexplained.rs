@@ -6,7 +6,7 @@ use super::describe::Explainer;
 use crate::json::value::JsonValue;
 use crate::record::partitions::PartitionRecord;
 use crate::time::Time;
-use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
+use crate::workload::explanation::{Cited, Focus, FocusMessages, Paragraph, Reason};
 
 #[derive(Debug)]
 pub struct UnexplainedReads {
@@ -14,6 +14,7 @@ pub struct UnexplainedReads {
     lines: Vec<String>,
     /// The node and the start of each transaction.
     requests: Vec<(String, Time)>,
+    cited: Vec<Cited>,
 }
 
 impl UnexplainedReads {
@@ -26,11 +27,12 @@ impl UnexplainedReads {
         writers.extend(shown.filter_map(|value| transactions.known.values[*value].writer));
         writers.remove(&reader);
 
-        let mut reads = UnexplainedReads { lines: vec![], requests: vec![] };
+        let mut reads = UnexplainedReads { lines: vec![], requests: vec![], cited: vec![] };
         for (index, number) in [reader].into_iter().chain(writers).zip(1..) {
             let transaction = explainer.transaction(index, number);
             reads.lines.push(transaction.in_words());
-            reads.requests.push((transaction.node, transaction.asked));
+            reads.requests.push(transaction.request());
+            reads.cited.push(Cited::Operation(transaction.invoked));
         }
         reads
     }
@@ -55,5 +57,9 @@ impl Reason for UnexplainedReads {
     fn focus(&self) -> Focus {
         let words = "the unexplained read".to_owned();
         Focus { words, messages: FocusMessages::AskedAt(self.requests.clone()) }
+    }
+
+    fn cited(&self) -> Vec<Cited> {
+        self.cited.clone()
     }
 }

@@ -3,7 +3,7 @@
 use crate::json::value::JsonValue;
 use crate::record::partitions::PartitionRecord;
 use crate::text::{ID, cut};
-use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
+use crate::workload::explanation::{Cited, Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::grid::{Grid, GridCell};
 use crate::workload::kafka::check::anomaly::noun;
 use crate::workload::kafka::explain::commit::BrokenCommit;
@@ -76,5 +76,9 @@ impl Reason for BrokenCommit {
         let answers = committed.chain([(self.node.clone(), self.at)]).collect();
         let words = format!("what happened to the committed offset of key {}", cut(&self.key, ID));
         Focus { words, messages: FocusMessages::Answers(answers) }
+    }
+
+    fn cited(&self) -> Vec<Cited> {
+        self.cited.clone()
     }
 }

@@ -17,7 +17,7 @@ use crate::record::history::Value;
 use crate::record::partitions::PartitionRecord;
 use crate::text::{ID, cut, distinct_names, joined};
 use crate::time::Time;
-use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
+use crate::workload::explanation::{Cited, Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::kafka::check::anomaly::noun;
 use crate::workload::kafka::message::{LogMessage, read_offset, read_polled, read_sent};
 
@@ -76,6 +76,10 @@ impl Reason for BrokenLog {
         let answers = self.answers.iter().map(|answer| (answer.node.clone(), answer.at));
         let words = format!("what happened to key {}", cut(&self.key, ID));
         Focus { words, messages: FocusMessages::Answers(answers.collect()) }
+    }
+
+    fn cited(&self) -> Vec<Cited> {
+        self.answers.iter().map(|answer| Cited::Operation(answer.invoked)).collect()
     }
 }
 

@@ -11,7 +11,6 @@ use self::story::{AnomalyStory, StoryTransaction, prohibition};
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
 use crate::text::abbreviated;
-use crate::time::Time;
 use crate::workload::imported::Notation;
 use crate::workload::txn::check::anomaly::Anomaly;
 use crate::workload::txn::check::evidence::Evidence;
@@ -81,6 +80,12 @@ impl Explainer<'_> {
             sentences,
             final_reads: self.final_reads(evidence),
             keys: named.iter().flat_map(|index| self.keys_of(*index)).collect(),
+            deciding_keys: self
+                .transactions
+                .deciding_keys(evidence)
+                .into_iter()
+                .map(|key| self.key_name(key))
+                .collect(),
         })
     }
 
@@ -99,7 +104,7 @@ impl Explainer<'_> {
 
     fn keys_of(&self, transaction: usize) -> impl Iterator<Item = String> {
         let steps = self.transactions.all[transaction].steps().iter();
-        steps.map(|step| self.notation.value(&self.transactions.known.keys[step.key].name))
+        steps.map(|step| self.key_name(step.key))
     }
 
     /// Names the lost write behind `evidence`, if there is one.
@@ -110,13 +115,12 @@ impl Explainer<'_> {
         Some(format!("A lost write: {append}, but the list continued without it"))
     }
 
-    fn final_reads(&self, evidence: &Evidence) -> Vec<(String, Time)> {
+    fn final_reads(&self, evidence: &Evidence) -> Vec<StoryTransaction> {
         let (Evidence::Diverged { reads, .. } | Evidence::LostWrite { reads, .. }) = evidence
         else {
             return vec![];
         };
-        let readers = reads.iter().map(|read| self.transaction(read.transaction, 0));
-        readers.map(|reader| (reader.node, reader.asked)).collect()
+        reads.iter().map(|read| self.transaction(read.transaction, 0)).collect()
     }
 
     /// Describes the transaction `index`, under the name `T{number}`.
@@ -127,6 +131,7 @@ impl Explainer<'_> {
         StoryTransaction {
             name: format!("T{number}"),
             node: self.nodes[transaction.node].to_owned(),
+            invoked: transaction.invoked,
             asked,
             when: self.notation.time(asked),
             outcome: transaction.kind.name(),
@@ -156,7 +161,11 @@ impl Explainer<'_> {
     }
 
     fn key(&self, key: KeyId) -> String {
-        format!("key {}", self.notation.value(&self.transactions.known.keys[key].name))
+        format!("key {}", self.key_name(key))
+    }
+
+    fn key_name(&self, key: KeyId) -> String {
+        self.notation.value(&self.transactions.known.keys[key].name)
     }
 
     fn value(&self, value: ValueId) -> String {

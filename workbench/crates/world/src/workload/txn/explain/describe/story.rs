@@ -6,7 +6,7 @@ use crate::json::value::JsonValue;
 use crate::record::partitions::PartitionRecord;
 use crate::text::{joined, listed};
 use crate::time::Time;
-use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, TextBox};
+use crate::workload::explanation::{Cited, Focus, FocusMessages, Paragraph, Reason, TextBox};
 use crate::workload::txn::check::anomaly::Anomaly;
 use crate::workload::txn::model::Model;
 
@@ -36,12 +36,15 @@ pub struct AnomalyStory {
     pub transactions: Vec<StoryTransaction>,
     /// The sentences that describe what happened.
     pub sentences: Vec<String>,
-    /// The node and the start time of each final read that the sentences mention.
+    /// The final reads that the sentences mention.
     #[serde(skip)]
-    pub final_reads: Vec<(String, Time)>,
+    pub final_reads: Vec<StoryTransaction>,
     /// The keys that the transactions read or write.
     #[serde(skip)]
     pub keys: Vec<String>,
+    /// The keys on which the anomaly happens.
+    #[serde(skip)]
+    pub deciding_keys: Vec<String>,
 }
 
 /// A transaction, as it appears in an explanation.
@@ -52,6 +55,9 @@ pub struct StoryTransaction {
     pub name: String,
     /// The node that received the request.
     pub node: String,
+    /// The index of the invocation in the history.
+    #[serde(skip)]
+    pub invoked: usize,
     /// When the client sent the request.
     pub asked: Time,
     /// `asked`, as the sentences write it.
@@ -63,16 +69,12 @@ pub struct StoryTransaction {
     pub did: Vec<String>,
 }
 
-impl AnomalyStory {
-    fn asked(&self) -> Vec<(String, Time)> {
-        self.transactions
-            .iter()
-            .map(|transaction| (transaction.node.clone(), transaction.asked))
-            .collect()
-    }
-}
-
 impl StoryTransaction {
+    /// The node and the time of the request.
+    pub fn request(&self) -> (String, Time) {
+        (self.node.clone(), self.asked)
+    }
+
     /// The label of the transaction: `T1, n0 at 0.012 s`.
     fn title(&self) -> String {
         let outcome = match self.outcome {
@@ -134,14 +136,24 @@ impl Reason for AnomalyStory {
 
     fn focus(&self) -> Focus {
         let words = format!("the {}", self.noun);
-        Focus { words, messages: FocusMessages::AskedAt(self.asked()) }
+        let requests = self.transactions.iter().map(StoryTransaction::request);
+        Focus { words, messages: FocusMessages::AskedAt(requests.collect()) }
+    }
+
+    fn cited(&self) -> Vec<Cited> {
+        let named = self.transactions.iter().map(|named| Cited::Operation(named.invoked));
+        named.chain(self.final_reads.iter().map(|read| Cited::FinalRead(read.invoked))).collect()
     }
 
     fn keys(&self) -> Vec<String> {
         self.keys.clone()
     }
 
+    fn deciding_keys(&self) -> Vec<String> {
+        self.deciding_keys.clone()
+    }
+
     fn suspects(&self) -> Vec<(String, Time)> {
-        [self.asked(), self.final_reads.clone()].concat()
+        self.transactions.iter().chain(&self.final_reads).map(StoryTransaction::request).collect()
     }
 }
