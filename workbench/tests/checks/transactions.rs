@@ -312,7 +312,7 @@ fn a_run_uses_the_same_names_as_an_imported_history() {
     for (transactions, words) in [
         (
             json!([[["append", 1, 1]], [["r", 1, []], ["r", 1, [1]]]]),
-            "1 non-repeatable read (internal)",
+            "2 non-repeatable reads (internal, G-single-item)",
         ),
         (
             json!([[["append", 1, 1]], [["r", 1, []], ["append", 1, 2]], [["r", 1, [1, 2]]]]),
@@ -323,4 +323,18 @@ fn a_run_uses_the_same_names_as_an_imported_history() {
         let failure = results.failure().unwrap();
         assert!(failure.contains(words), "{failure}");
     }
+}
+
+#[test]
+fn the_headline_names_only_the_violated_model_and_counts_lost_updates_once() {
+    let mut run = Run::new();
+    let models = json!({"consistency-models": ["read-committed", "serializable"]});
+    run.options = serde_json::from_value(models).unwrap();
+    for value in [1, 2] {
+        let transaction = json!([["r", 1, null], ["w", 1, value]]);
+        let operation = run.invoke_json(10 * value, 0, "txn", transaction.clone());
+        run.ok(10 * value + 5, operation, transaction);
+    }
+    let headline = run.check(TxnRwRegister).failure().unwrap();
+    assert_eq!(headline, "Not serializable: 2 lost updates (lost-update, G2-item)");
 }

@@ -226,9 +226,10 @@ impl ImportedCheck<'_> {
     fn invalid(&self, found: &Violations, remark: Option<String>) -> Conclusion {
         let name = self.strict.model.name();
         let (transactions, objects) = (&self.strict.analysis.transactions, self.strict.objects);
-        let counts =
-            found.iter().map(|(anomaly, cases)| transactions.counts(*anomaly, cases, objects));
-        let sentence = format!("Not {name}: {}", joined(counts, "and"));
+        let examples = found.iter().map(|(anomaly, cases)| (*anomaly, &cases[..]));
+        let counts = transactions.counts(&Vec::from_iter(examples), objects);
+        let counts = joined(counts.into_iter().map(|count| count.words), "and");
+        let sentence = format!("Not {name}: {counts}");
 
         let cases =
             found.iter().flat_map(|(anomaly, cases)| cases.iter().map(|case| (*anomaly, case)));

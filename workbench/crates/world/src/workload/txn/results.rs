@@ -16,10 +16,13 @@ use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
-use crate::text::{ID, counted, cut, joined, listed};
+use crate::text::{ID, counted, cut, joined};
 use crate::workload::explanation::one_of_each_first;
 use crate::workload::imported::Notation;
 use crate::workload::{Explanation, Tile, WorkloadResults};
+
+/// A longer list of counts ends with the number of examples that it omits.
+const MAX_COUNTS_CHARS: usize = 95;
 
 impl TransactionResults {
     /// The examples of anomalies that deserve an explanation, in the order of `ranked`. A valid run has none.
@@ -83,14 +86,24 @@ impl TransactionResults {
 
     /// Counts the examples of each anomaly: `3 aborted reads (G1a), 1 lost update`.
     fn count(&self, anomalies: impl Iterator<Item = Anomaly>) -> String {
-        let counts = anomalies.map(|anomaly| {
-            self.analysis.transactions.counts(
-                anomaly,
-                &self.analysis.anomalies[&anomaly],
-                self.objects,
-            )
-        });
-        listed(counts)
+        let examples = anomalies.map(|anomaly| (anomaly, &self.analysis.anomalies[&anomaly][..]));
+        let counts = self.analysis.transactions.counts(&Vec::from_iter(examples), self.objects);
+
+        let mut text = String::new();
+        let mut omitted = 0;
+        for count in counts {
+            if text.is_empty() {
+                text = count.words;
+            } else if omitted == 0 && text.len() + count.words.len() <= MAX_COUNTS_CHARS {
+                text += &format!(", {}", count.words);
+            } else {
+                omitted += count.examples;
+            }
+        }
+        if omitted > 0 {
+            text += &format!(" and {omitted} more");
+        }
+        text
     }
 
     /// Counts the anomalies that decided the verdict, in two groups: anomalies that a consistency model forbids, and
@@ -183,8 +196,16 @@ impl TransactionResults {
         })
     }
 
+    /// Names the required models that the reported anomalies violate. If they violate none, names all required models.
     fn models(&self) -> String {
-        joined(self.models.iter().map(|model| model.name()), "and")
+        let reported = &self.judgement.reported;
+        let is_violated =
+            |model: &&Model| reported.iter().any(|anomaly| anomaly.is_forbidden_by(**model));
+        let mut models: Vec<&Model> = self.models.iter().filter(is_violated).collect();
+        if models.is_empty() {
+            models.extend(&self.models);
+        }
+        joined(models.into_iter().map(|model| model.name()), "and")
     }
 }
 

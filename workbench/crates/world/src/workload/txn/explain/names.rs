@@ -10,15 +10,31 @@
 //!
 //! So a cycle gets a textbook name only if it has the textbook's shape. Otherwise, it is a "dependency cycle".
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::text::{counted, joined};
+use crate::text::{counted, joined, listed};
 use crate::workload::txn::check::anomaly::{Anomaly, CycleKind};
 use crate::workload::txn::check::evidence::{Dependency, Evidence};
 use crate::workload::txn::check::graph::Relation;
 use crate::workload::txn::check::reads::ignored_write;
 use crate::workload::txn::check::transaction::{KeyId, Transactions};
 use crate::workload::txn::objects::Objects;
+
+/// One item of a list of counts.
+pub struct AnomalyCount {
+    /// Such as `1 lost update and 2 read skews (G-single-item)`.
+    pub words: String,
+    /// How many examples the `words` count.
+    pub examples: usize,
+}
+
+/// The examples that have the same common name.
+#[derive(Default)]
+struct NounCount {
+    examples: usize,
+    /// The positions of their anomalies in the list that is being counted.
+    anomalies: BTreeSet<usize>,
+}
 
 impl Transactions {
     /// The common name for one example of an anomaly.
@@ -38,14 +54,40 @@ impl Transactions {
         specific.unwrap_or(anomaly.noun())
     }
 
-    /// Counts the examples of an anomaly by their common names: `1 lost update and 2 read skews (G-single-item)`.
-    pub fn counts(&self, anomaly: Anomaly, examples: &[Evidence], objects: Objects) -> String {
-        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-        for example in examples {
-            *counts.entry(self.noun(anomaly, example, objects)).or_default() += 1;
+    /// Counts the examples by their common names: `1 lost update and 2 read skews (G-single-item)`. A name that several of
+    /// Elle's anomalies share has one count, as in the explanations: `3 lost updates (lost-update, G-single-item)`.
+    pub fn counts(
+        &self,
+        anomalies: &[(Anomaly, &[Evidence])],
+        objects: Objects,
+    ) -> Vec<AnomalyCount> {
+        let mut by_noun: BTreeMap<&str, NounCount> = BTreeMap::new();
+        for (position, (anomaly, examples)) in anomalies.iter().enumerate() {
+            for example in *examples {
+                let count = by_noun.entry(self.noun(*anomaly, example, objects)).or_default();
+                count.examples += 1;
+                count.anomalies.insert(position);
+            }
         }
-        let counts = counts.into_iter().map(|(noun, count)| counted(count, noun));
-        joined(counts, "and") + &anomaly.name_in_brackets()
+
+        let mut groups: BTreeMap<BTreeSet<usize>, Vec<(&str, usize)>> = BTreeMap::new();
+        for (noun, count) in by_noun {
+            groups.entry(count.anomalies).or_default().push((noun, count.examples));
+        }
+
+        let mut counts = vec![];
+        for (positions, nouns) in groups {
+            let group = Vec::from_iter(positions.into_iter().map(|position| anomalies[position].0));
+            let names = match group[..] {
+                [only] => only.name_in_brackets(),
+                _ => format!(" ({})", listed(group.into_iter().map(Anomaly::name))),
+            };
+            let words =
+                joined(nouns.iter().map(|(noun, examples)| counted(*examples, noun)), "and");
+            let examples = nouns.iter().map(|(_, examples)| examples).sum();
+            counts.push(AnomalyCount { words: words + &names, examples });
+        }
+        counts
     }
 
     fn textbook_name(&self, links: &[Dependency]) -> Option<&'static str> {
