@@ -27,7 +27,7 @@ pub struct Traffic {
     workload: AnyWorkload,
     /// The length of each time interval, in seconds.
     pub stretch: f64,
-    /// Messages sent.
+    /// Messages sent. The copies that the network adds are not included.
     pub sent: Series,
     /// The number and total size of the messages sent in each interval.
     volumes: Vec<Volume>,
@@ -42,6 +42,8 @@ pub struct Traffic {
     /// How many messages never arrived: in total, to or from clients, and between servers.
     /// Duplicates and set-up messages are included.
     pub undelivered: [u64; 3],
+    /// How many copies the network added (`--duplicate`), grouped like `undelivered`.
+    pub duplicates: [u64; 3],
     /// How many messages each partition dropped, by partition number.
     pub dropped_by: Vec<u64>,
     /// How broadcast values spread over the nodes.
@@ -65,6 +67,7 @@ impl Traffic {
             set_up: 0,
             under_way: 0,
             undelivered: [0; 3],
+            duplicates: [0; 3],
             dropped_by: vec![0; info.partitions.len()],
             propagation: Propagation::new(info.nodes.count()),
         }
@@ -72,18 +75,20 @@ impl Traffic {
 
     /// Adds a message of the run.
     pub fn count(&mut self, message: MessageRef) {
-        if message.delivered().is_none() {
-            self.undelivered[0] += 1;
-            self.undelivered[if message.is_between_servers() { 2 } else { 1 }] += 1;
+        for group in [0, if message.is_between_servers() { 2 } else { 1 }] {
+            self.undelivered[group] += u64::from(message.delivered().is_none());
+            self.duplicates[group] += u64::from(message.duplicate);
         }
         if message.sent < Time::ZERO {
-            self.set_up += 1;
+            self.set_up += u64::from(!message.duplicate);
             return;
         }
         // An event at the very end of the run counts towards the last interval, instead of starting a new one.
         let last = self.volumes.len() - 1;
         let index = |at: Time| ((at.seconds() / self.stretch) as usize).min(last);
-        self.sent.add(index(message.sent));
+        if !message.duplicate {
+            self.sent.add(index(message.sent));
+        }
         self.volumes[index(message.sent)] += Volume::of(message.body);
         self.propagation.sent(message.src, message.dest, message.body);
         match message.fate {

@@ -108,3 +108,12 @@ fn propagation_read_from_the_journal_equals_that_of_the_run() {
     }
     assert_eq!(traffic.sent.total, run.recording.traffic.all.sent);
 }
+
+#[test]
+fn duplicates_are_counted_apart_from_the_messages_that_were_sent() {
+    let run = simulated::<Server>("--time-limit 5 --rate 5 --duplicate 0.3 --loss 0.1");
+    let (traffic, all) = (traffic_of(&run), run.recording.traffic.all);
+    assert_eq!(traffic.sent.total + traffic.set_up, all.sent);
+    assert!(traffic.duplicates[0] > 0);
+    assert_eq!(all.sent + traffic.duplicates[0], all.received + traffic.undelivered[0]);
+}

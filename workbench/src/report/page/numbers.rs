@@ -109,22 +109,38 @@ fn by_name(operations: &[ShownOperation]) -> Table {
 fn messages(net: &NetResults, traffic: &Traffic) -> Table {
     let TrafficByKind { all, clients, servers } = &net.traffic;
     let kinds = [("all", all), ("with clients", clients), ("between servers", servers)];
-    let rows = kinds.into_iter().zip(traffic.undelivered).map(|((words, counts), undelivered)| {
+    let has_duplicates = traffic.duplicates[0] > 0;
+    let rows = kinds.into_iter().enumerate().map(|(group, (words, counts))| {
         // Like Maelstrom, omit the `per op` figure for client messages.
         let rate = net.messages_per_operation(counts).filter(|_| words != "with clients");
-        let rate = rate.map_or("–".to_owned(), |rate| format!("{rate:.2}"));
-        let counts = [counts.sent, counts.received, undelivered].map(|count| count.to_string());
-        [vec![words.to_owned()], counts.to_vec(), vec![rate]].concat()
+        let mut row = vec![words.to_owned(), counts.sent.to_string()];
+        row.extend(has_duplicates.then(|| traffic.duplicates[group].to_string()));
+        row.extend([counts.received, traffic.undelivered[group]].map(|count| count.to_string()));
+        row.push(rate.map_or("–".to_owned(), |rate| format!("{rate:.2}")));
+        row
     });
-    let set_up = match traffic.set_up {
-        0 => String::new(),
-        count => format!("The set-up, before time 0, took {}.", counted(count, "message")),
-    };
+
+    let mut head = vec!["", "sent"];
+    head.extend(has_duplicates.then_some("duplicates"));
+    head.extend(["delivered", "not delivered", "per op"]);
+    let mut notes = vec![];
+    if has_duplicates {
+        notes.push(
+            "The network added the duplicates. Each counts as delivered or not, but not as sent."
+                .to_owned(),
+        );
+    }
+    if traffic.set_up > 0 {
+        notes.push(format!(
+            "The set-up, before time 0, took {}.",
+            counted(traffic.set_up, "message")
+        ));
+    }
     Table {
         caption: "Messages",
-        head: vec!["", "sent", "delivered", "not delivered", "per op"],
+        head,
         rows: rows.collect(),
-        note: set_up,
+        note: notes.join(" "),
         is_numeric: true,
     }
 }

@@ -16,7 +16,7 @@ const DELIVERED: Mark = Mark { shape: MarkShape::Dot, colour: colour::GREEN };
 const DROPPED: Mark = Mark { shape: MarkShape::Cross, colour: colour::VERMILION };
 
 pub fn plot(info: &RunInfo, traffic: &Traffic) -> io::Result<Plot> {
-    let Traffic { stretch, sent, delivered, dropped, set_up, under_way, .. } = traffic;
+    let Traffic { stretch, sent, delivered, dropped, set_up, under_way, duplicates, .. } = traffic;
     let mut content = vec![];
     for (series, mark) in [(sent, SENT), (delivered, DELIVERED), (dropped, DROPPED)] {
         let mut line: Vec<(f64, f64)> = vec![];
@@ -42,6 +42,9 @@ pub fn plot(info: &RunInfo, traffic: &Traffic) -> io::Result<Plot> {
     let mut note = format!("Counted in intervals of {stretch} s");
     if *set_up > 0 {
         note += &format!(", excluding {} during set-up", counted(*set_up, "message"));
+    }
+    if duplicates[0] > 0 {
+        note += &format!("; the network added {}", counted(duplicates[0], "duplicate"));
     }
     if *under_way > 0 {
         note += &format!("; {} in flight when the run ended", counted(*under_way, "message"));
