@@ -121,7 +121,7 @@ fn runs_and_sweeps_are_listed_the_newest_first() {
             "–",
             "2.00 1.00 to 4.00",
             "2 ms max 4 ms",
-            "1690",
+            "1690 in total",
         ],
         [
             "! No verdict n0 exited",

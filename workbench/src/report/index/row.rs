@@ -182,7 +182,7 @@ impl IndexRow {
             self.put(2, millis(median.p50), format!("max {}", millis(max.max)));
         }
         if info.workload.values().is_some() {
-            self.put(3, numbers.lost.to_string(), String::new());
+            self.put(3, numbers.lost.to_string(), "in total".to_owned());
         }
     }
 
