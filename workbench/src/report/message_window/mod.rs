@@ -249,11 +249,16 @@ impl MessageWindow {
         Window { from, to: self.left_out_from.map_or(to, |sent| sent.min(to)) }
     }
 
+    /// Whether no message was omitted that was sent by the time `at`.
+    pub(super) fn is_whole_until(&self, at: Time) -> bool {
+        self.left_out_from.is_none_or(|sent| sent > at)
+    }
+
     /// Copies a part of this window for a diagram. The copy has no node state.
     /// Returns `None` if some messages of that part could be missing.
     pub(super) fn part(&self, window: Window) -> Option<MessageWindow> {
         let is_inside = self.window.from <= window.from && window.to <= self.window.to;
-        if !is_inside || self.left_out_from.is_some_and(|sent| sent <= window.to) {
+        if !is_inside || !self.is_whole_until(window.to) {
             return None;
         }
         let mut part = MessageWindow::new(self.info.clone(), window, self.limit);

@@ -81,10 +81,27 @@ pub struct Content<'a> {
     pub plots: &'a [Plot],
     /// The messages that the page shows in its animated replay of the run.
     pub message_window: &'a MessageWindow,
-    /// The replay player's input: `message_window` encoded as JSON.
-    pub trace: &'a str,
+    /// The trace of `message_window`.
+    pub replay: &'a ShownTrace,
+    /// The trace of the reads that reveal the violation, if they don't fit into the first replay.
+    pub ending: Option<&'a ShownTrace>,
     /// The space-time diagram.
     pub diagram: Diagram<'a>,
+}
+
+/// The input of a replay player.
+#[derive(Debug)]
+pub struct ShownTrace {
+    /// The trace.
+    pub json: String,
+    /// The part of the run that the trace has in full.
+    pub window: Window,
+}
+
+impl ShownTrace {
+    pub(super) fn of(messages: &MessageWindow) -> ShownTrace {
+        ShownTrace { json: replay::trace(messages), window: messages.whole_part() }
+    }
 }
 
 /// A space-time diagram and its window.
@@ -124,6 +141,8 @@ struct Page<'a> {
     replay: String,
     /// The part of the run that the replay shows.
     replayed: Window,
+    /// A second player and its part of the run. See [`Content::ending`].
+    ending: Option<(String, Window)>,
     diagram: &'a Diagram<'a>,
     history: HistoryTable,
     logs: Logs,
@@ -150,7 +169,7 @@ pub(super) fn page(
     verdict.points.extend(notes_on_run(info, *results));
 
     let has_replies = operations.iter().any(|operation| operation.completed.is_some());
-    let replay_label = "Replay of the run, message by message";
+    let player = |trace: &ShownTrace, label| player(info, history, explanation, &trace.json, label);
     let page = Page {
         policy: policy(&scripts),
         styles: vec![replay::STYLE, STYLE],
@@ -170,8 +189,11 @@ pub(super) fn page(
         tables: numbers::tables(info, *results, operations, traffic),
         plots: content.plots,
         at_once: has_replies && !any_wait(operations),
-        replay: player(info, history, explanation, content.trace, replay_label),
-        replayed: content.message_window.whole_part(),
+        replay: player(content.replay, "Replay of the run, message by message"),
+        replayed: content.replay.window,
+        ending: content
+            .ending
+            .map(|ending| (player(ending, "Replay of the end of the violation"), ending.window)),
         diagram: &content.diagram,
         history: HistoryTable::new(operations)?,
         logs: Logs::read(content.store, &info.nodes)?,

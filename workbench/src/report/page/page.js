@@ -22,15 +22,15 @@
 }
 
 // A link to a moment opens the replay there, and follows the value that the link is about.
-{
-  const replay = document.querySelector("#replay run-replay");
-  document.addEventListener("click", (event) => {
-    const link = event.target.closest("a.watch");
-    if (!link || !replay) return;
-    if (link.dataset.value !== undefined) replay.follow(Number(link.dataset.value));
-    replay.time = Number(link.dataset.at);
-  });
-}
+document.addEventListener("click", (event) => {
+  const link = event.target.closest("a.watch");
+  const replay = link && document.querySelector(`${link.hash} run-replay`);
+  if (!replay) return;
+  if (link.dataset.value !== undefined) replay.follow(Number(link.dataset.value));
+  replay.time = Number(link.dataset.at);
+  // The browser moves the focus after this event, when it follows the link.
+  setTimeout(() => replay.focus({ preventScroll: true }));
+});
 
 // A wide diagram opens at its last conflicting claim or crash.
 {
@@ -51,7 +51,7 @@ if (document.getElementById("history-data")) {
   const count = document.getElementById("count");
   const frame = document.getElementById("rows");
   const body = frame.querySelector("tbody");
-  const hasReplay = document.querySelector("#replay run-replay") !== null;
+  const replays = [...document.querySelectorAll(".replayed")].map(({ dataset }) => dataset);
   let shown = rows;
   let page = 0;
 
@@ -90,12 +90,14 @@ if (document.getElementById("history-data")) {
     for (const row of visible) {
       const line = body.insertRow();
       if (row[NODE] === "") line.className = "nemesis";
-      const began = (row[BEGAN] / 1e6).toFixed(3);
-      if (hasReplay) {
+      const at = row[BEGAN] / 1e6;
+      const began = at.toFixed(3);
+      const replay = replays.findLast(({ from, to }) => Number(from) <= at && at <= Number(to));
+      if (replay) {
         const link = document.createElement("a");
         link.className = "watch";
-        link.href = "#replay";
-        link.dataset.at = row[BEGAN] / 1e6;
+        link.href = replay.link;
+        link.dataset.at = at;
         link.textContent = began;
         cell(line, "").append(link);
       } else {

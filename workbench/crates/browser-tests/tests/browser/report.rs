@@ -68,6 +68,7 @@ async fn a_lost_value_is_one_click_from_the_verdict(browser: &Browser) -> Result
     assert!((time - at.parse::<f64>()?).abs() < 0.001, "{time}, and not {at}");
     let followed: String = page.evaluate("document.querySelector('.replay-follow').value").await?;
     assert_eq!(followed, value);
+    page.wait_for(&format!("document.activeElement === {player}")).await?;
     page.wait_for(&format!(
         "{player}.getBoundingClientRect().top < innerHeight && \
          {player}.getBoundingClientRect().bottom > 0"
