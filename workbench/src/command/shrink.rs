@@ -80,13 +80,15 @@ impl ProcessShrinkArguments {
         let shrinking = Shrinking::of_processes(&pool, &options, seed, failing, None)?;
         let is_for_watch = updates::are_requested();
         let timeout = if is_for_watch { BRIEF_SEARCH } else { Duration::MAX };
-        let confirmed: Confirmed<ProcessRun> = shrinking.finish_within(timeout, &mut interrupt)?;
+        let mut confirmed: Confirmed<ProcessRun> =
+            shrinking.finish_within(timeout, &mut interrupt)?;
         if is_for_watch {
             let result = ShrinkResult::of(&confirmed.shrunk, Some(confirmed.reliability()));
             print(&Update::Shrunk(result).line())?;
         }
 
         print(&confirmed.describe(start.elapsed().as_secs_f64()))?;
+        confirmed.run.options.shrunk_from = (!confirmed.shrunk.is_whole()).then_some(seed);
         let status = store(confirmed.run, &program, &options, &console);
         update_index(&options.store);
         print_hint(&options.store, &options.prune());

@@ -33,6 +33,9 @@ pub struct RunInfo {
     pub reproduce: String,
     /// The seed.
     pub seed: u64,
+    /// The seed of the run from which this one was shrunk. Shrinking may give the smaller run another `seed`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shrunk_from: Option<u64>,
     /// The names of the nodes.
     pub nodes: NodeNames,
     /// The share of operations that had to succeed, if any was required.
@@ -110,6 +113,7 @@ impl RunInfo {
             introduction: options.introduction(),
             reproduce: options.reproduce(seed),
             seed,
+            shrunk_from: options.shrunk_from,
             nodes: options.nodes.clone(),
             availability: options.availability,
             strict: options.strict,
@@ -153,6 +157,14 @@ impl RunInfo {
     /// The run's title, which names its stage and challenge. `None` unless `make` started the run.
     pub fn title(&self) -> Option<String> {
         Invocation::read(&self.reproduce)?.title()
+    }
+
+    /// Names the seed that the user knows the run by: `seed 3`, or `shrunk from seed 1`.
+    pub(crate) fn seed_in_words(&self) -> String {
+        match self.shrunk_from {
+            Some(original) => format!("shrunk from seed {original}"),
+            None => format!("seed {}", self.seed),
+        }
     }
 
     /// The partitions that cut a link. In a small cluster, a random partition may put all nodes on the same side.

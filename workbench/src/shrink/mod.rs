@@ -104,7 +104,7 @@ pub struct Shrunk {
 
 impl Shrunk {
     /// Whether the run was left unshrunk because it only missed a target. Targets apply to a whole run.
-    fn is_whole(&self) -> bool {
+    pub(crate) fn is_whole(&self) -> bool {
         self.failure == MISSED_TARGETS
     }
 
@@ -118,6 +118,7 @@ impl Shrunk {
         }
         let mut small = self.case.as_options()?;
         small.reproduced_by = Some(options.shrink_command(seed));
+        small.shrunk_from = Some(seed);
         small.store = options.store.clone();
         Ok(small)
     }

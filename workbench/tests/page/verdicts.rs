@@ -74,6 +74,31 @@ fn the_replay_of_a_long_run_shows_what_went_wrong() {
     assert_eq!(count(&page, "#why a.watch[data-at='149']"), 1);
 }
 
+#[test]
+fn final_reads_that_do_not_fit_into_the_replay_get_a_second_one() {
+    let mut stored = broadcasts(1);
+    let body = json!({"type": "gossip", "state": "x".repeat(3_000)});
+    (0..4_000).for_each(|_| stored.message(&body));
+    stored.run["end"] = 3_901_000_000_i64.into();
+    final_read(&mut stored, "n1", 3_900, &[]);
+    let page = page(&stored);
+    let traces = ["#replay > .replayed[data-from='0'] script", "#ending script"];
+    let [first, second] = traces.map(|script| text(&page, script).parse::<Json>().unwrap());
+    assert!(first["left_out"] != 0 && first["violation"].is_null());
+    assert_eq!(second["violation"]["marks"], json!([{"node": 1, "at": 39_010, "invoked": 39_000}]));
+    assert_eq!(count(&page, ".note a[href='#ending'][data-at='3.901']"), 1);
+}
+
+#[test]
+fn a_shrunk_run_is_named_after_the_seed_that_its_command_shrinks() {
+    let mut stored = Stored::new();
+    stored.operation("hello", "hello", None);
+    (stored.run["seed"], stored.run["shrunk-from"]) = (3.into(), 1.into());
+    let page = page(&stored);
+    assert_eq!(text(&page, "title"), "Valid: echo, shrunk from seed 1");
+    assert_eq!(text(&page, ".run"), "echo · echo on 2 nodes, shrunk from seed 1");
+}
+
 /// Both runs are within a replay's message limit, but over its byte limit: 9 MB and 27 MB.
 #[test]
 fn a_report_of_large_messages_stops_growing_and_still_replays_the_violation() {
@@ -215,5 +240,5 @@ fn a_run_without_a_verdict_has_a_page_that_says_why() {
         assert_eq!(count(&page, section), 0, "{section} would be empty");
     }
     let links = text(&page, ".bar ul");
-    assert_eq!(links, "Verdict Logs All runs");
+    assert_eq!(links, "Verdict Logs Its sweep All runs");
 }

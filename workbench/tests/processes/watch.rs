@@ -254,7 +254,11 @@ fn every_save_is_built_and_swept_and_shown() {
     );
     assert_eq!(state["text"], Json::Null, "the report says it");
     let invalid = watch.get("/report?1");
-    assert!(invalid.contains("<title>Invalid: broadcast, seed 1</title>"), "{}", &invalid[..500]);
+    assert!(
+        invalid.contains("<title>Invalid: broadcast, shrunk from seed 1</title>"),
+        "{}",
+        &invalid[..500]
+    );
 
     watch.save("broken");
     let state = watch.wait_for("broken");

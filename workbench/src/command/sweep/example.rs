@@ -272,6 +272,11 @@ impl<'a> SweepExample<'a> {
                 let repeats = confirmed.reliability();
                 let Confirmed { shrunk, mut run, .. } = *confirmed;
                 run.options.reproduced_by = self.scenario_command(&shrunk);
+                run.options.shrunk_from = self
+                    .failure
+                    .as_ref()
+                    .map(|failure| failure.seed)
+                    .filter(|_| !shrunk.is_whole());
                 let described = self.store_processes(run).map(|run| Some(shrunk.summarize(&run)));
                 (shrunk, described, Some(repeats))
             }

@@ -1,15 +1,23 @@
-// The link to the index of the store. A page does not know by which path it was opened: its folder is two
-// levels below the index, and one of the links to it is only one level below. Where it is neither, the
-// folder was copied from its store, and the link stays hidden.
-"use strict";
+// @ts-check
+// The links to the pages around a report. A page doesn't know by which path it was opened: its folder is two levels
+// below the index, a link such as `latest` is one level below, and a sweep's example is three. If the path is none of
+// these, the folder was copied from its store, and the links stay hidden.
 
 {
-  const item = document.getElementById("all-runs");
-  const [group, folder] = decodeURI(location.pathname).split("/").slice(-3, -1);
-  const up =
-    group === item.dataset.group ? "../../" : ["latest", "current"].includes(folder) ? "../" : null;
-  if (up !== null) {
-    item.querySelector("a").href = `${up}index.html`;
-    item.hidden = false;
+  /** @type {(id: string, href: string) => void} */
+  const showLink = (id, href) => {
+    const item = document.getElementById(id);
+    item?.querySelector("a")?.setAttribute("href", href);
+    item?.removeAttribute("hidden");
+  };
+
+  const [folder, parent, grandparent] = location.pathname.split("/").slice(0, -1).reverse();
+  if (folder === "example" && grandparent === "sweep") {
+    showLink("its-sweep", "../report.html");
+    showLink("all-runs", "../../../index.html");
+  } else if (parent === document.getElementById("all-runs")?.dataset.group) {
+    showLink("all-runs", "../../index.html");
+  } else if (["latest", "current"].includes(folder)) {
+    showLink("all-runs", "../index.html");
   }
 }

@@ -60,7 +60,7 @@ async fn a_report_and_the_index_link_to_each_other(browser: &Browser) -> Result<
     let run = INVALID.folder()?;
     let real = run.canonicalize()?;
     let by_workload = run.join("../broadcast/latest");
-    for folder in [run, real, by_workload, SWEEP.folder()?] {
+    for folder in [run, real, by_workload, SWEEP.folder()?, SWEEP.folder()?.join("example")] {
         let mut page = browser.page(View::DESK).await?;
         // Not `open_file`, which follows links first.
         page.open(&format!("file://{}/report.html", folder.display())).await?;
