@@ -15,6 +15,9 @@ const CHARACTERS: usize = 1_000_000;
 /// The maximum length of a value. With many rows, values are cut shorter to stay within `CHARACTERS`.
 const MAX_TEXT_CHARS: usize = 600;
 
+/// However many rows there are, a transaction of a few operations must fit.
+const MIN_TEXT_CHARS: usize = 100;
+
 #[derive(Debug)]
 pub struct HistoryTable {
     /// The rows, as JSON that is safe in a script element.
@@ -46,7 +49,7 @@ struct Row<'a>(
 impl HistoryTable {
     pub fn new(operations: &[ShownOperation]) -> io::Result<HistoryTable> {
         let shown = &operations[..operations.len().min(ROWS)];
-        let length = (CHARACTERS / shown.len().max(1)).clamp(40, MAX_TEXT_CHARS);
+        let length = (CHARACTERS / shown.len().max(1)).clamp(MIN_TEXT_CHARS, MAX_TEXT_CHARS);
         let mut cut = 0;
         let mut short = |text: &str| {
             cut += usize::from(prefix(text, length).1 > 0);
