@@ -110,8 +110,7 @@ impl CheckArguments {
             )));
         }
         let console = Console::without_progress(Terminal::detect());
-        let (results, text) = judge_again(run.unwrap_or(&self.store), &console)?;
-        print(&text)?;
+        let results = judge_again(run.unwrap_or(&self.store), &console, print)?;
         Ok(results.verdict.exit_status())
     }
 

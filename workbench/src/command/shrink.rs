@@ -168,7 +168,7 @@ fn store(
     let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
     let run = run.store(&store)?;
     let story = store_story(&run, &store)?.unwrap_or_default();
-    print(&conclude(&run, &story, &store, console)?)?;
+    conclude(&run, &story, &store, console, print)?;
     let status = error.map_or(Verdict::Invalid.exit_status(), |error| {
         print_what_is_left(&store, &error, &options, console);
         no_verdict(&error, seed)

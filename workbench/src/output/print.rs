@@ -19,14 +19,14 @@ pub(crate) fn render_summary(
     rows: &str,
     explanation: &Explanation,
     store: &Path,
-    report: Option<&str>,
+    report: &str,
     style: Style,
 ) -> String {
     let summary = summary(results, &info.partitions) + &outage_entry(&info.outages);
     let mut paths = Rows::default();
     paths.add_whole("Seed", info.seed);
     paths.add_whole("Store", store.display());
-    report.into_iter().for_each(|report| paths.add_whole("Report", report));
+    paths.add_whole("Report", report);
     let caveats = info.caveats.iter().map(|caveat| wrap("  ", "  ", caveat));
     let caveats: String = caveats.collect();
     let heading = if caveats.is_empty() { "" } else { "\nThis run may mislead\n" };

@@ -121,7 +121,7 @@ fn evidence_of<const BUG: u8>(scenario: ScenarioFile) -> Evidence {
     let KeptJournal::InMemory(journal) = &run.journal else { panic!("the journal is stored") };
     fs::write(folder.path().join("journal.jsonl"), journal.as_bytes()).unwrap();
     let store = Store::folder(folder.path());
-    conclude(&run, "", &store, &Console::quiet()).unwrap();
+    conclude(&run, "", &store, &Console::quiet(), |_| Ok(())).unwrap();
     // A report that is rendered again from the files must show the same evidence.
     render_report(&store).unwrap();
     let read = |name| fs::read_to_string(folder.path().join(name)).unwrap();

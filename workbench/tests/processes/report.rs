@@ -69,7 +69,6 @@ fn a_failure_to_write_the_report_does_not_change_the_verdict() {
         "{}",
         finished.stderr
     );
-    assert!(!finished.stdout.contains("Report "), "{}", finished.stdout);
 }
 
 /// A run, and a fake browser that records its process ID and waits for a write to the pipe `end`.

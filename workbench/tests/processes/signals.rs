@@ -16,6 +16,7 @@ crate::tests![
     ctrl_c_ends_recovery,
     ctrl_c_ends_the_writing_of_files,
     ctrl_c_ends_the_printing_of_the_summary,
+    the_summary_does_not_wait_for_the_report,
     sigterm_ends_the_main_phase,
     sighup_ends_a_run_unless_it_was_started_with_nohup,
     ctrl_c_ends_a_run_that_lags_behind,
@@ -79,8 +80,9 @@ fn ctrl_c_ends_the_writing_of_files() {
     let is_written = || folder.join("history.txt").exists().then_some(());
     wait_until("the file before it", is_written);
     running.signal(Signal::INT);
-    let finished =
-        running.finish().fails(130, &["What was written so far", "interrupted", "No verdict."]);
+    let finished = running
+        .finish()
+        .fails(130, &["What was written so far", "interrupted", "The verdict is valid."]);
     assert!(!folder.join("history.json.part").exists(), "half of a file");
     assert!(!finished.store.join("latest/history.json").exists());
     assert!(!finished.store.join("latest/results.json").exists());
@@ -103,6 +105,19 @@ fn ctrl_c_ends_the_printing_of_the_summary() {
     reader.read_exact(&mut [0; 4096]).expect("what filled it");
     drop(reader);
     filling.join().expect("an end");
+}
+
+fn the_summary_does_not_wait_for_the_report() {
+    let mut running = Launcher::of("good").flags("-w echo --node-count 1").start();
+    running.wait_for("main phase");
+    let pipe = running.latest().join("report.html.part");
+    assert!(Command::new("mkfifo").arg(&pipe).status().expect("mkfifo").success());
+    running.wait_for("drawing the report");
+    running.signal(Signal::INT);
+    let finished =
+        running.finish().fails(130, &["To render its report: ", "The verdict is valid."]);
+    assert!(finished.stdout.contains("Everything looks good!"), "{}", finished.stdout);
+    assert!(!finished.stderr.contains("No verdict"), "{}", finished.stderr);
 }
 
 fn sigterm_ends_the_main_phase() {

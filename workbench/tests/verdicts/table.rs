@@ -534,10 +534,15 @@ fn assert_is_judged_again(judged: &JudgedRun) {
     let store = Store::create(root.path(), "run").unwrap();
     store.write("journal.jsonl", |file| file.write_all(judged.journal.as_bytes())).unwrap();
     let run = FinishedRun { journal: KeptJournal::Stored(&store), ..judged.finished() };
-    conclude(&run, "", &store, &Console::quiet()).unwrap();
+    conclude(&run, "", &store, &Console::quiet(), |_| Ok(())).unwrap();
     let page = || fs::read_to_string(store.path().join(REPORT)).unwrap();
     let drawn = page();
-    let (results, text) = judge_again(store.path(), &Console::quiet()).unwrap();
+    let mut text = String::new();
+    let keep = |summary: &str| {
+        summary.clone_into(&mut text);
+        Ok(())
+    };
+    let results = judge_again(store.path(), &Console::quiet(), keep).unwrap();
     assert!(page() == drawn, "{}", run.info.introduction);
     assert_eq!(results, judged.results);
     let path = store.path().to_str().unwrap();

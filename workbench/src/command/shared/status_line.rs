@@ -55,7 +55,9 @@ impl StatusLine {
                 true => (shown.elapsed() / 10).clamp(MIN_INTERVAL, MAX_INTERVAL),
                 false => Console::LIVE,
             };
-            while dropped.recv_timeout(interval()) == Err(RecvTimeoutError::Timeout) {
+            while dropped.recv_timeout(interval()) == Err(RecvTimeoutError::Timeout)
+                && !shown.is_finished()
+            {
                 match shown.is_hidden() {
                     true => print_stderr(&plain_line(shown.elapsed(), &shown.message())),
                     false => shown.tick(),
@@ -73,6 +75,11 @@ impl StatusLine {
 
     pub fn set_position(&self, position: u64) {
         self.bar.set_position(position);
+    }
+
+    /// Stops showing the line, as dropping it does.
+    pub fn finish(&self) {
+        self.bar.finish_and_clear();
     }
 
     /// Hides the live line while `print` runs.

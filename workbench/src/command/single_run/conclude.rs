@@ -25,16 +25,18 @@ use crate::run::FinishedRun;
 use crate::store::Store;
 use crate::store::lock::Lock;
 
-/// Writes a run's files, except its journal (the log of its messages), and renders its report. Returns the summary to
-/// print, which doesn't repeat the `story` that the user has just seen. If the run has no verdict, no report is rendered
-/// and the summary is empty.
+/// Writes a run's files, except its journal (the log of its messages). Then passes the summary to `show`, and only after
+/// that renders the report, which can be slow. The summary doesn't repeat the `story` that the user has just seen.
+///
+/// If the run has no verdict, it gets neither a summary nor a report.
 pub fn conclude(
     run: &FinishedRun,
     story: &str,
     store: &Store,
     console: &Console,
-) -> Result<String, Error> {
-    run.write_record(store)?;
+    show: impl FnOnce(&str) -> Result<(), Error>,
+) -> Result<(), Error> {
+    console.patiently("writing the record", || run.write_record(store))?;
     if run.info.outcome != RunOutcome::Valid
         && let Some(logs) = RunLogs::of(run)
     {
@@ -45,28 +47,32 @@ pub fn conclude(
     let Some(results) = &run.results else {
         send_diagnosis(run, &Explanation::default(), store)?;
         store_story(run, store)?;
-        return Ok(String::new());
+        return Ok(());
     };
 
     let explanation = console.patiently("explaining the results", || run.explain())?;
     send_diagnosis(run, &explanation, store)?;
     run.write_results(&explanation, store)?;
 
-    let page = draw_page(store, console, "run", || render(run, &explanation, store));
-    if updates::are_requested() {
-        // Nobody would see the summary, and its rows take another pass over the journal.
-        return Ok(String::new());
+    // With updates, nobody would see the summary, and its rows take another pass over the journal.
+    let mut shown = Ok(());
+    if !updates::are_requested() {
+        let rows = console.patiently("summarising the messages", || run.extra_rows(story));
+        let link = console::link(&store.shown().join(REPORT), console.terminal().has_stdout);
+        let style = style(results.verdict);
+        shown = show(&render_summary(
+            &run.info,
+            results,
+            &rows,
+            &explanation,
+            store.shown(),
+            &link,
+            style,
+        ));
     }
-    let link = page.map(|page| console::link(&page, console.terminal().has_stdout));
-    Ok(render_summary(
-        &run.info,
-        results,
-        &run.extra_rows(story),
-        &explanation,
-        store.shown(),
-        link.as_deref(),
-        style(results.verdict),
-    ))
+    // The run gets its report even if stdout is broken.
+    draw_page(store, console, "run", || render(run, &explanation, store));
+    shown
 }
 
 /// Tells the command that has started this one why the run isn't valid, if it has asked.
@@ -87,10 +93,14 @@ fn send_diagnosis(
     console::print(&Update::Diagnosed(diagnosis).line())
 }
 
-/// Judges the stored run at `path` again, and rewrites its files. Returns the results and the summary to print.
+/// Judges the stored run at `path` again, and rewrites its files. Passes its summary to `show`, and returns its results.
 ///
 /// Fails without changing any file if the run is missing, is damaged, has no verdict or cannot be written.
-pub fn judge_again(path: &Path, console: &Console) -> Result<(Results, String), Error> {
+pub fn judge_again(
+    path: &Path,
+    console: &Console,
+    show: impl FnOnce(&str) -> Result<(), Error>,
+) -> Result<Results, Error> {
     let store = Store::open(path)?;
     let info = RunInfo::read(&store)?;
     if let RunOutcome::NoVerdict(mut why) = info.outcome {
@@ -112,9 +122,9 @@ pub fn judge_again(path: &Path, console: &Console) -> Result<(Results, String), 
     run.info.outcome = results.verdict.into();
     run.results = Some(results.clone());
 
-    let text = store.replace(|| conclude(&run, "", &store, console))?;
+    store.replace(|| conclude(&run, "", &store, console, show))?;
     update_index_around(&store);
-    Ok((results, text))
+    Ok(results)
 }
 
 fn style(verdict: Verdict) -> Style {

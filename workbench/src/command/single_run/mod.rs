@@ -6,7 +6,7 @@ pub(super) mod scenario_file;
 pub(super) mod series;
 
 use std::panic::resume_unwind;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use runner::cluster::Cluster;
 use runner::cluster::watchdog::Watchdog;
@@ -35,6 +35,7 @@ use crate::output::print::render_no_verdict;
 use crate::output::run_info::RunOutcome;
 use crate::output::stricter::race_note;
 use crate::output::tolerated;
+use crate::report::REPORT;
 use crate::report::index::update_index;
 use crate::report::log_excerpt::{LOGS, RunLogs};
 use crate::report::story::store_story;
@@ -42,7 +43,7 @@ use crate::run::rejections::Rejections;
 use crate::run::{FinishedRun, KeptJournal, untried_restarts};
 use crate::shrink::FailureKind;
 use crate::simulation::warnings::{advice_for_incident, remark_on_service_call};
-use crate::store::Store;
+use crate::store::{RUN, Store};
 
 /// A function that takes a run's store, seed and verdict, and returns warnings that the verdict may be misleading. It
 /// fails if the verdict must be withdrawn.
@@ -181,7 +182,6 @@ async fn execute(
     caveats: FindCaveats,
 ) -> Result<RunExit, Error> {
     let (plan, store) = prepared?;
-    let store = Arc::new(store);
 
     // Start the nodes before creating the journal (the message log), so that a failed start leaves no journal behind.
     let cluster = start(&options, seed, &store)?;
@@ -200,18 +200,15 @@ async fn execute(
     let (recording, outcome) = run(&options.run_settings(), inputs).await;
 
     // Judging a long history is slow, so do it on another thread and keep listening for Ctrl-C.
-    let ended = EndedRun { options, seed, store: store.clone(), console, watchdog };
+    let ended =
+        Arc::new(EndedRun { options, seed, store, console, watchdog, verdict: OnceLock::new() });
+    let judge = ended.clone();
     let judging = spawn_blocking(move || {
-        with_backtrace(&trace, || ended.write_and_judge(recording, outcome, caveats))
+        with_backtrace(&trace, || judge.write_and_judge(recording, outcome, caveats))
     });
     tokio::select! {
         biased;
-        () = ctrl_c.pressed() => {
-            store.close();
-            let (shown, removal) = (store.shown().display(), store.removal());
-            console::print_stderr(&format!("What was written so far is in {shown}. To remove it: {removal}"));
-            Err(Error::Interrupted)
-        }
+        () = ctrl_c.pressed() => ended.interrupt(),
         judged = judging => judged.unwrap_or_else(|failure| resume_unwind(failure.into_panic())),
     }
 }
@@ -238,12 +235,41 @@ fn with_backtrace(
 struct EndedRun {
     options: Options,
     seed: u64,
-    store: Arc<Store>,
+    store: Store,
     console: Arc<Console>,
     watchdog: Watchdog,
+    /// Set as soon as the verdict is final.
+    verdict: OnceLock<Verdict>,
 }
 
 impl EndedRun {
+    /// Stops the writing of files after Ctrl-C, and prints the verdict if it is known.
+    fn interrupt(&self) -> Result<RunExit, Error> {
+        let EndedRun { options, seed, store, .. } = self;
+        store.close();
+        let (shown, removal) = (store.shown(), store.removal());
+        console::print_stderr(&format!(
+            "What was written so far is in {}. To remove it: {removal}",
+            shown.display()
+        ));
+        let Some(verdict) = self.verdict.get() else { return Err(Error::Interrupted) };
+
+        if store.has(RUN) && !store.has(REPORT) {
+            console::print_stderr(&format!("To render its report: {}", options.draw_report(shown)));
+        }
+        // This goes to stderr, because the summary may be blocking stdout.
+        let (error, verdict) = (Error::Interrupted, verdict.name());
+        console::print_stderr(&format!(
+            "\n{error}\n\nThe verdict is {verdict}. The seed was {seed}."
+        ));
+        Ok(RunExit {
+            status: error.exit_status(),
+            is_shrinkable: false,
+            incident: None,
+            error: None,
+        })
+    }
+
     /// If `outcome` is an error, the run gets no verdict, but its record is still stored.
     fn write_and_judge(
         &self,
@@ -267,6 +293,9 @@ impl EndedRun {
                 run.withdraw_verdict(error);
             }
         }
+        if let Some(results) = &run.results {
+            self.verdict.get_or_init(|| results.verdict);
+        }
         run.info.panics = console.patiently("reading the logs", || panics(store, &options.nodes));
         if let Err(error) = outcome {
             return self.conclude_without_verdict(&run, &error);
@@ -275,8 +304,11 @@ impl EndedRun {
         // The command that has shrunk a run has also printed its story.
         let story = if options.reproduced_by.is_some() { store_story(&run, store)? } else { None };
         let story = story.unwrap_or_default();
-        print(&conclude(&run, &story, store, console)?)?;
-        self.print_logs(&run);
+        conclude(&run, &story, store, console, |summary| {
+            print(summary)?;
+            self.print_logs(&run);
+            Ok(())
+        })?;
         Ok(RunExit::of(&run))
     }
 
@@ -326,7 +358,7 @@ impl EndedRun {
 
     fn conclude_without_verdict(&self, run: &FinishedRun, error: &Error) -> Result<RunExit, Error> {
         let EndedRun { options, seed, store, console, .. } = self;
-        conclude(run, "", store, console)?;
+        conclude(run, "", store, console, print)?;
         print_what_is_left(store, error, options, console);
 
         // A node that can't read a reply may retry at once, and so cause a storm.

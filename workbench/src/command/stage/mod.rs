@@ -114,21 +114,22 @@ fn test(program: Program, mut options: Options, terminal: Terminal) -> Result<u8
     let hosted = hosted_program(&program, &options, seed)?;
     let ctrl_c = CtrlC::of_process()?;
     let console = Arc::new(Console::without_progress(terminal));
+    let prepared = PreparedRun::new(&options, console.clone());
+    let status = Arc::new(StatusLine::plain(&format!("simulating seed {seed}")));
     let simulation = Simulation {
-        prepared: PreparedRun::new(&options, console.clone()),
+        prepared,
         program: hosted,
         logs: if options.log_stderr { Some(console) } else { None },
-        caveats: determinism_check(program.clone(), options.clone()),
+        caveats: determinism_check(program.clone(), options.clone(), status.clone()),
         options: options.clone(),
         ctrl_c,
     };
 
     let nodes = simulation.prepared.nodes().clone();
-    let status = StatusLine::plain(&format!("simulating seed {seed}"));
     let ended = in_virtual_time_with_seed(&nodes, seed, move |watchdog| async move {
         Ok(simulation.run(watchdog).await)
     });
-    drop(status);
+    status.finish();
     let ended = ended.unwrap_or_else(|error| RunExit::without_verdict(&error, seed));
 
     for paragraph in advice(&program, &options, &ended) {
@@ -156,8 +157,8 @@ fn hosted_program(program: &Program, options: &Options, seed: u64) -> Result<Pro
 }
 
 /// After the run, checks that its verdict can be believed. Then simulates its seed again, and warns if the two journals
-/// differ.
-fn determinism_check(program: Program, options: Options) -> FindCaveats {
+/// differ. That is the last simulation, so it finishes the `status` line.
+fn determinism_check(program: Program, options: Options, status: Arc<StatusLine>) -> FindCaveats {
     Box::new(move |store: &Store, seed, verdict| {
         // Discard the servers' output, which was already printed once.
         let _stdout = OwnStdout::take();
@@ -168,6 +169,7 @@ fn determinism_check(program: Program, options: Options) -> FindCaveats {
             Ok(Ok(caveats)) => caveats,
             Ok(Err(_)) | Err(_) => vec![],
         };
+        status.finish();
         Ok(warnings(&program, &caveats))
     })
 }

@@ -350,7 +350,7 @@ impl<'a> SweepExample<'a> {
         let store = self.sweep.create_inside(EXAMPLE)?;
         write_scenario(&run.options, run.seed, &store)?;
         let run = run.store(&store)?;
-        conclude(&run, "", &store, &Console::quiet())?;
+        conclude(&run, "", &store, &Console::quiet(), |_| Ok(()))?;
         Ok(run)
     }
 
@@ -396,6 +396,6 @@ fn store_simulation<'a>(
     let journal = KeptJournal::Stored(store);
     write_scenario(options, seed, store)?;
     let run = FinishedRun::new(options, seed, simulated.recording, error.as_ref(), journal);
-    conclude(&run, "", store, &Console::quiet())?;
+    conclude(&run, "", store, &Console::quiet(), |_| Ok(()))?;
     Ok(run)
 }
