@@ -7,11 +7,12 @@ use runner::console;
 use world::error::Error;
 
 use super::subprocess::browser;
+use crate::output::unfinished_run::UnfinishedRun;
 use crate::report::REPORT;
-use crate::report::index::INDEX;
+use crate::report::index::{INDEX, update_index_around};
 use crate::report::render::render_report;
 use crate::report::sweep::render_sweep;
-use crate::store::{Store, newest};
+use crate::store::{RUN, RUNS, Store, newest};
 
 /// Regenerates the plots and report.html of a stored run or sweep
 #[derive(Args)]
@@ -31,6 +32,7 @@ impl ReportArguments {
         // If the store is empty, opening `store/latest` fails with a helpful error.
         let path = self.store.clone().or_else(newest).unwrap_or_else(|| "store/latest".into());
         let folder = Store::folder(&path);
+        reject_unfinished(&folder)?;
         let is_sweep = folder.is_sweep();
         let store = if is_sweep { folder } else { Store::open(&path)? };
         if !self.open || !store.has(REPORT) {
@@ -51,10 +53,34 @@ impl ReportArguments {
         } else {
             format!("Open {url} in a browser.\n")
         };
-        let index = store.path().ancestors().nth(2).map(|root| root.join(INDEX));
-        if let Some(index) = index.filter(|index| index.exists()) {
-            text += &format!("All runs: {}\n", console::link(&index, true));
-        }
+        text.extend(index_line(&store).map(|line| line + "\n"));
         Ok(text)
     }
+}
+
+/// Fails if `folder` has a run or a sweep that has left too little for a report.
+fn reject_unfinished(folder: &Store) -> Result<(), Error> {
+    let path = folder.path().display();
+    let mut text = if folder.is_sweep() && !folder.has(RUNS) {
+        format!("the sweep in {path} has no report, because it has not finished")
+    } else if !folder.has(RUN)
+        && let Ok(run) = UnfinishedRun::read(folder)
+    {
+        let (why, command) = (run.why(folder), &run.reproduce);
+        format!(
+            "the run in {path} has no report, because it has no record:\n\n{why}\n\nTo reproduce it: {command}"
+        )
+    } else {
+        return Ok(());
+    };
+    // A process that was killed has not updated the index.
+    update_index_around(folder);
+    text.extend(index_line(folder).map(|line| format!("\n{line}")));
+    Err(Error::Asked(text))
+}
+
+/// The line that leads to the index of the store around `folder`, if it has one.
+fn index_line(folder: &Store) -> Option<String> {
+    let index = folder.path().ancestors().nth(2)?.join(INDEX);
+    index.exists().then(|| format!("All runs: {}", console::link(&index, true)))
 }

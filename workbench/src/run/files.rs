@@ -1,5 +1,6 @@
 //! The data files of a finished run.
 
+use std::fs;
 use std::io::Write;
 
 use world::edn::Edn;
@@ -13,7 +14,7 @@ use super::FinishedRun;
 use super::states_file::write_states;
 use crate::output::run_numbers::RunNumbers;
 use crate::output::whole_run::CONFLICT;
-use crate::store::{JUDGEMENT, MEMBERSHIP, SUMMARY, Store};
+use crate::store::{JUDGEMENT, MEMBERSHIP, SUMMARY, Store, UNFINISHED};
 
 impl FinishedRun<'_> {
     /// Writes the history, the nodes' states and `run.json`. If the run has conflicting claims, a custom checker's
@@ -32,7 +33,10 @@ impl FinishedRun<'_> {
         if let events @ [_, ..] = membership_events(history).as_slice() {
             store.write_pretty(MEMBERSHIP, &events)?;
         }
-        info.write(store)
+        info.write(store)?;
+        // `run.json` takes precedence, so it doesn't matter if this fails.
+        let _ = fs::remove_file(store.path().join(UNFINISHED));
+        Ok(())
     }
 
     /// Writes the results and their explanation, if the run has a verdict.

@@ -8,7 +8,7 @@ use std::{fs, io};
 use hmac_sha256::Hash;
 use world::error::Error;
 
-use super::{JUDGEMENT, MEMBERSHIP, RUNS, Store};
+use super::{JUDGEMENT, MEMBERSHIP, RUNS, Store, UNFINISHED};
 
 const SCENARIO: &str = "scenario.toml";
 
@@ -16,7 +16,7 @@ const SCENARIO: &str = "scenario.toml";
 const SCENARIO_HASH: &str = ".scenario.sha256";
 
 /// The names of all files that the workbench writes for a run or a sweep, or that earlier versions wrote.
-pub(crate) const FILES: [&str; 29] = [
+pub(crate) const FILES: [&str; 30] = [
     "conflict.json",
     "converged.svg",
     "history.json",
@@ -45,6 +45,7 @@ pub(crate) const FILES: [&str; 29] = [
     "summary.json",
     "sweep.json",
     "trace.json",
+    UNFINISHED,
     "work.svg",
 ];
 

@@ -38,9 +38,9 @@ fn newest_first(folders: impl IntoIterator<Item = (DateTime<Utc>, Store)>) -> Ve
     folders.into_iter().map(|(_, store)| store).collect()
 }
 
-/// The newest finished run or sweep in the store `root`, if any.
+/// The newest run or sweep in the store `root`, finished or not.
 pub fn newest(root: &Path) -> Option<Store> {
-    folders(root).ok()?.into_iter().find(Store::is_finished)
+    folders(root).ok()?.into_iter().next()
 }
 
 /// The newest finished run in `folder`, which is either a store or one workload's folder in a store.

@@ -193,7 +193,7 @@ fn a_folder_that_cannot_be_read_is_listed_and_says_why() {
         "✓ Valid summary.json cannot be read: ",
         "✓ Valid It has no summary.json",
         "! Unreadable run.json cannot be read: it ends in the middle of a value",
-        "! No verdict It is still running, was killed, or could not start.",
+        "! No verdict It has no run.json.",
     ];
     for (verdict, expected) in verdicts.iter().zip(expected) {
         assert!(verdict.starts_with(expected), "{verdict}");

@@ -142,7 +142,17 @@ fn a_real_sleep_is_distinguished_from_a_simulated_wait() {
     let sleeping = simulation("test -w echo --node-count 1 --rate 100 --time-limit 12");
     let sleeping = sleeping.with(|command, _| command.env(RUN_AS_SIMULATION, "sleeps"));
     let words = ["n0 is blocking the thread", "std::thread::sleep"];
-    sleeping.run().fails(255, &words);
+    let finished = sleeping.run().fails(255, &words);
+
+    // The run has no record, but the index and `workbench report` still say what it was and how it ended.
+    let index = fs::read_to_string(finished.store.join("index.html")).expect("an index");
+    let mut report = command::workbench();
+    let report =
+        report.arg("report").current_dir(finished.folder.path()).output().expect("the workbench");
+    assert_eq!(report.status.code(), Some(254));
+    for text in [&index, &*String::from_utf8_lossy(&report.stderr)] {
+        assert!(text.contains(words[0]) && text.contains("--time-limit 12"), "{text}");
+    }
 }
 
 /// Every run is valid, and takes far longer than it should.

@@ -46,7 +46,7 @@ fn a_run_without_a_verdict_cannot_be_checked_again() {
     names.sort();
     assert_eq!(
         names,
-        [".scenario.sha256", "node-logs", "scenario.toml"],
+        [".scenario.sha256", "node-logs", "scenario.toml", "unfinished.json"],
         "and no journal that has begun"
     );
 

@@ -6,6 +6,7 @@ pub(super) mod scenario_file;
 pub(super) mod series;
 
 use std::panic::resume_unwind;
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use runner::cluster::Cluster;
@@ -35,6 +36,7 @@ use crate::output::print::render_no_verdict;
 use crate::output::run_info::RunOutcome;
 use crate::output::stricter::race_note;
 use crate::output::tolerated;
+use crate::output::unfinished_run::UnfinishedRun;
 use crate::report::REPORT;
 use crate::report::index::update_index;
 use crate::report::log_excerpt::{LOGS, RunLogs};
@@ -142,11 +144,43 @@ impl PreparedRun {
         start: impl FnOnce(&Options, u64, &Store) -> Result<Cluster, Error>,
         caveats: FindCaveats,
     ) -> RunExit {
-        let (seed, root) = (self.seed, self.options.store.clone());
-        let ended = execute(self, ctrl_c, watchdog, start, caveats).await;
-        let ended = ended.unwrap_or_else(|error| RunExit::without_verdict(&error, seed));
-        update_index(&root);
-        ended
+        let folder = self.folder();
+        match execute(self, ctrl_c, watchdog, start, caveats).await {
+            Ok(ended) => {
+                update_index(&folder.root);
+                ended
+            }
+            Err(error) => folder.abandon(&error),
+        }
+    }
+
+    pub fn folder(&self) -> RunFolder {
+        let path = self.prepared.as_ref().ok().map(|(_, store)| store.path().to_owned());
+        RunFolder { root: self.options.store.clone(), path, seed: self.seed }
+    }
+}
+
+/// Where a run is stored. A simulation that stalls never returns its [`Store`].
+pub(crate) struct RunFolder {
+    /// The folder of all runs.
+    root: PathBuf,
+    /// `None` if the run could not be prepared.
+    path: Option<PathBuf>,
+    seed: u64,
+}
+
+impl RunFolder {
+    /// Prints the error that has kept the run from finishing, and stores it for the index and for `workbench report`.
+    pub fn abandon(&self, error: &Error) -> RunExit {
+        let exit = RunExit::without_verdict(error, self.seed);
+        if let Some(store) = self.path.as_deref().map(Store::folder)
+            && let Ok(run) = UnfinishedRun::read(&store)
+        {
+            // The user has just seen the error, which may be that files can't be written.
+            let _ = UnfinishedRun { error: Some(error.to_string()), ..run }.write(&store);
+        }
+        update_index(&self.root);
+        exit
     }
 }
 
@@ -158,6 +192,7 @@ fn prepare(options: &Options, seed: u64, console: &Console) -> Result<(Plan, Sto
         console.line(&note);
     }
     write_scenario(options, seed, &store)?;
+    UnfinishedRun::new(options, seed).write(&store)?;
     Ok((plan, store))
 }
 

@@ -115,6 +115,7 @@ fn test(program: Program, mut options: Options, terminal: Terminal) -> Result<u8
     let ctrl_c = CtrlC::of_process()?;
     let console = Arc::new(Console::without_progress(terminal));
     let prepared = PreparedRun::new(&options, console.clone());
+    let folder = prepared.folder();
     let status = Arc::new(StatusLine::plain(&format!("simulating seed {seed}")));
     let simulation = Simulation {
         prepared,
@@ -130,7 +131,7 @@ fn test(program: Program, mut options: Options, terminal: Terminal) -> Result<u8
         Ok(simulation.run(watchdog).await)
     });
     status.finish();
-    let ended = ended.unwrap_or_else(|error| RunExit::without_verdict(&error, seed));
+    let ended = ended.unwrap_or_else(|error| folder.abandon(&error));
 
     for paragraph in advice(&program, &options, &ended) {
         print_stderr(&format!("\n{}", paragraph.trim_end()));

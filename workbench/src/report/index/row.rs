@@ -10,9 +10,10 @@ use world::text::{counted, escape_control, percent_encoded, truncate};
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::output::run_numbers::{RunNumbers, ValueNumbers};
 use crate::output::sweep_info::{Spread, SweepInfo, read_outcomes};
+use crate::output::unfinished_run::UnfinishedRun;
 use crate::report::REPORT;
 use crate::report::verdict_sign::VerdictSign;
-use crate::store::Store;
+use crate::store::{RUN, Store};
 
 /// The maximum length of each text in a row.
 const MAX_CHARS: usize = 300;
@@ -68,6 +69,20 @@ impl IndexRow {
         row
     }
 
+    /// A row that is named after its `title`, or else after its `introduction`.
+    fn named(
+        sign: VerdictSign,
+        title: Option<String>,
+        introduction: &str,
+        seeds: &str,
+    ) -> IndexRow {
+        IndexRow {
+            what: format!("{}, {seeds}", title.as_deref().unwrap_or(introduction)),
+            introduction: title.map(|_| introduction.to_owned()).unwrap_or_default(),
+            ..IndexRow::of(sign)
+        }
+    }
+
     fn of(sign: VerdictSign) -> IndexRow {
         IndexRow {
             sign,
@@ -86,15 +101,26 @@ impl IndexRow {
 type Unreadable = (VerdictSign, String);
 
 fn run(store: &Store) -> Result<IndexRow, Unreadable> {
-    let info = RunInfo::read(store).map_err(|error| {
-        unreadable(&error, "It is still running, was killed, or could not start.")
-    })?;
-    let title = info.title();
+    if !store.has(RUN)
+        && let Ok(run) = UnfinishedRun::read(store)
+    {
+        return Ok(IndexRow {
+            why: run.why(store).lines().next().unwrap_or_default().to_owned(),
+            command: run.reproduce.clone(),
+            ..IndexRow::named(
+                VerdictSign::NONE,
+                run.title(),
+                &run.introduction,
+                &format!("seed {}", run.seed),
+            )
+        });
+    }
+
+    let info = RunInfo::read(store).map_err(|error| unreadable(&error, "It has no run.json."))?;
+    let sign = VerdictSign::of(&info.outcome);
     let mut row = IndexRow {
-        what: format!("{}, seed {}", title.as_ref().unwrap_or(&info.introduction), info.seed),
-        introduction: title.map(|_| info.introduction.clone()).unwrap_or_default(),
         command: info.reproduce.clone(),
-        ..IndexRow::of(VerdictSign::of(&info.outcome))
+        ..IndexRow::named(sign, info.title(), &info.introduction, &info.seed_in_words())
     };
     if let RunOutcome::NoVerdict(error) = &info.outcome {
         row.why = error.lines().next().unwrap_or_default().to_owned();
@@ -113,14 +139,13 @@ fn run(store: &Store) -> Result<IndexRow, Unreadable> {
 fn sweep(store: &Store) -> Result<IndexRow, Unreadable> {
     let info = SweepInfo::read(store)
         .map_err(|error| unreadable(&error, "It is still running, or was killed."))?;
-    let title = info.title();
-    let what = title.as_ref().unwrap_or(&info.introduction);
+    let sign = VerdictSign::of_sweep(&info.numbers);
+    let named = IndexRow::named(sign, info.title(), &info.introduction, &info.seeds_in_words());
     let mut row = IndexRow {
-        what: format!("Sweep: {what}, {}", info.seeds_in_words()),
-        introduction: title.as_ref().map(|_| info.introduction.clone()).unwrap_or_default(),
+        what: format!("Sweep: {}", named.what),
         command: seed_to_show(store, &info).map(|seed| info.command(seed)).unwrap_or_default(),
         why: info.numbers.in_words(),
-        ..IndexRow::of(VerdictSign::of_sweep(&info.numbers))
+        ..named
     };
     if !info.warnings.is_empty() {
         row.why += &format!("; warning: {}", info.warnings.join(", "));
