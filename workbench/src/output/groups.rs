@@ -7,7 +7,7 @@ use world::checker::{Finding, KnownFinding};
 use world::record::history::with_reason;
 use world::text::{counted, joined};
 
-use super::labels::{Mark, SeedFailure};
+use super::labels::{RunMark, SeedFailure};
 use super::panics::FatalException;
 use super::seed_outcome::SeedOutcome;
 use super::sweep_numbers::is_rarely_served;
@@ -33,9 +33,9 @@ pub struct RunGroups {
     passed: BTreeMap<String, PassedRuns>,
     /// The runs with each warning, keyed by the finding's name.
     warned: BTreeMap<String, FailedRuns>,
-    /// How many valid runs have the mark [`Mark::FewOperations`].
+    /// How many valid runs have the mark [`RunMark::FewOperations`].
     few_operations: u64,
-    /// How many valid runs have the mark [`Mark::UnmeasuredKeyShare`].
+    /// How many valid runs have the mark [`RunMark::UnmeasuredKeyShare`].
     unmeasured_key_shares: u64,
     /// Whether any valid run had a kill that could have revealed lost state.
     has_tried_restarts: bool,
@@ -161,8 +161,8 @@ impl RunGroups {
     }
 
     fn pass(&mut self, outcome: &SeedOutcome) {
-        self.few_operations += u64::from(outcome.has_mark(Mark::FewOperations));
-        self.unmeasured_key_shares += u64::from(outcome.has_mark(Mark::UnmeasuredKeyShare));
+        self.few_operations += u64::from(outcome.has_mark(RunMark::FewOperations));
+        self.unmeasured_key_shares += u64::from(outcome.has_mark(RunMark::UnmeasuredKeyShare));
 
         let mut shapes: Vec<&str> =
             outcome.partitions.iter().map(|partition| partition.shape.name()).collect();

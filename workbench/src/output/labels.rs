@@ -12,12 +12,12 @@ pub enum Label {
     /// The name of a finding.
     Finding(String),
     /// A mark.
-    Mark(Mark),
+    Mark(RunMark),
 }
 
 /// Tells a sweep how to count a run. A mark is no problem of the run, so it never becomes a warning.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Mark {
+pub enum RunMark {
     /// A valid run of a directed race.
     DirectedRace,
     /// The run is too small to show how often the cluster serves.
@@ -56,23 +56,23 @@ impl Label {
     }
 }
 
-impl Mark {
-    const ALL: [Mark; 5] = [
-        Mark::DirectedRace,
-        Mark::FewOperations,
-        Mark::NothingToJudge,
-        Mark::UnmeasuredKeyShare,
-        Mark::VacuousScenario,
+impl RunMark {
+    const ALL: [RunMark; 5] = [
+        RunMark::DirectedRace,
+        RunMark::FewOperations,
+        RunMark::NothingToJudge,
+        RunMark::UnmeasuredKeyShare,
+        RunMark::VacuousScenario,
     ];
 
     /// The stored name.
     pub fn name(self) -> &'static str {
         match self {
-            Mark::DirectedRace => "directed-race",
-            Mark::FewOperations => "few-operations",
-            Mark::NothingToJudge => "nothing-to-judge",
-            Mark::UnmeasuredKeyShare => "unmeasured-key-share",
-            Mark::VacuousScenario => "vacuous-scenario",
+            RunMark::DirectedRace => "directed-race",
+            RunMark::FewOperations => "few-operations",
+            RunMark::NothingToJudge => "nothing-to-judge",
+            RunMark::UnmeasuredKeyShare => "unmeasured-key-share",
+            RunMark::VacuousScenario => "vacuous-scenario",
         }
     }
 }
@@ -105,7 +105,7 @@ impl From<Finding> for Label {
 
 impl From<String> for Label {
     fn from(name: String) -> Label {
-        let mark = Mark::ALL.into_iter().find(|mark| mark.name() == name);
+        let mark = RunMark::ALL.into_iter().find(|mark| mark.name() == name);
         mark.map_or(Label::Finding(name), Label::Mark)
     }
 }
@@ -137,7 +137,7 @@ mod tests {
     fn stored_names_are_classified_and_written_back_unchanged() {
         let stored = r#"[["few-operations","a-new-finding"],["overload","overloaded"]]"#;
         let read: (Vec<Label>, Vec<SeedFailure>) = serde_json::from_str(stored).unwrap();
-        assert_eq!(read.0, [Label::Mark(Mark::FewOperations), Finding("a-new-finding").into()]);
+        assert_eq!(read.0, [Label::Mark(RunMark::FewOperations), Finding("a-new-finding").into()]);
         assert_eq!(read.1, [SeedFailure::Overload, SeedFailure::Found("overloaded".to_owned())]);
         assert_eq!(serde_json::to_string(&read).unwrap(), stored);
     }

@@ -9,7 +9,7 @@ use world::network::partition::PartitionShape;
 use world::text::{counted, escape_control};
 use world::time::Time;
 
-use super::labels::{Label, Mark, SeedFailure};
+use super::labels::{Label, RunMark, SeedFailure};
 
 /// How the run of one seed ended: a line of `runs.jsonl`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -107,7 +107,7 @@ impl SeedOutcome {
         self.findings.iter().any(|label| label.name() == finding.name())
     }
 
-    pub(crate) fn has_mark(&self, mark: Mark) -> bool {
+    pub(crate) fn has_mark(&self, mark: RunMark) -> bool {
         self.findings.contains(&Label::Mark(mark))
     }
 
@@ -126,7 +126,7 @@ impl SeedOutcome {
 
     /// The messages per operation, for a sweep's statistics. Minutes of retries for a few operations would distort them.
     pub(crate) fn typical_msgs_per_op(&self) -> Option<f64> {
-        (self.is_measured() && !self.has_mark(Mark::DirectedRace)).then_some(self.msgs_per_op)
+        (self.is_measured() && !self.has_mark(RunMark::DirectedRace)).then_some(self.msgs_per_op)
     }
 
     /// Whether the run is valid.
@@ -155,7 +155,7 @@ impl SeedOutcome {
     }
 
     pub(crate) fn had_nothing_to_judge(&self) -> bool {
-        self.has_mark(Mark::NothingToJudge)
+        self.has_mark(RunMark::NothingToJudge)
     }
 
     /// Whether the run stalled or exceeded a limit on resources. Unlike a storm, such a run is too expensive to repeat.

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use world::checker::{Finding, at_points};
 use world::text::counted;
 
-use super::labels::Mark;
+use super::labels::RunMark;
 
 /// Faults can keep a correct cluster from serving in many runs, but it must serve in at least one run of this many.
 const RUNS_PER_SERVED_RUN: u64 = 25;
@@ -68,18 +68,19 @@ impl SweepNumbers {
 
     /// How many of the unknown runs had nothing to judge.
     pub fn unjudged(&self) -> u64 {
-        self.findings.get(Mark::NothingToJudge.name()).copied().unwrap_or_default()
+        self.findings.get(RunMark::NothingToJudge.name()).copied().unwrap_or_default()
     }
 
     /// Explains why the sweep's verdict is unknown although none of its runs has failed, if that is so.
     pub(crate) fn missing_evidence(&self) -> Option<String> {
         let count = |name: &str| self.findings.get(name).copied().unwrap_or_default();
-        let is_vacuous =
-            count(Finding::VACUOUS.name()) == self.runs && count(Mark::VacuousScenario.name()) == 0;
+        let is_vacuous = count(Finding::VACUOUS.name()) == self.runs
+            && count(RunMark::VacuousScenario.name()) == 0;
         if self.runs > 0 && (is_vacuous || self.unjudged() == self.runs) {
             return Some("the checker had nothing to judge in any run".to_owned());
         }
-        let runs = (self.valid + self.unjudged()).saturating_sub(count(Mark::FewOperations.name()));
+        let runs =
+            (self.valid + self.unjudged()).saturating_sub(count(RunMark::FewOperations.name()));
         let rarely_served = count(Finding::RARELY_SERVED.name()) + self.unjudged();
         (self.failed() == 0 && runs >= RUNS_PER_SERVED_RUN && is_rarely_served(rarely_served, runs)).then(|| {
             format!("too few requests were answered in {rarely_served} of the {runs} runs that are large enough to tell")

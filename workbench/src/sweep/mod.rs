@@ -32,7 +32,7 @@ use world::workload::set::{Outcome, ValuesResults};
 
 pub(crate) use self::nodes::Nodes;
 use crate::options::Options;
-use crate::output::labels::{Label, Mark, SeedFailure};
+use crate::output::labels::{Label, RunMark, SeedFailure};
 use crate::output::run_info::RunInfo;
 use crate::output::seed_outcome::PartitionOutcome;
 pub use crate::output::seed_outcome::SeedOutcome;
@@ -168,21 +168,21 @@ fn findings_for_sweep(options: &Options, results: &Results) -> Vec<Label> {
     // A small race doesn't have the challenge's load and faults, so it can't show how often the cluster serves.
     if results.has_few_operations || (options.is_small_race() && is_valid) {
         findings.retain(|finding| *finding != Finding::RARELY_SERVED);
-        marks.push(Mark::FewOperations);
+        marks.push(RunMark::FewOperations);
     }
     if options.is_directed_race() && is_valid {
-        marks.push(Mark::DirectedRace);
+        marks.push(RunMark::DirectedRace);
     }
     if options.scenario.is_some() && findings.contains(&Finding::VACUOUS) {
-        marks.push(Mark::VacuousScenario);
+        marks.push(RunMark::VacuousScenario);
     }
     if options.scenario.is_none() && results.had_nothing_to_judge() {
-        marks.push(Mark::NothingToJudge);
+        marks.push(RunMark::NothingToJudge);
     }
     let has_key_share = results.targets.iter().any(|target| target.name == HOT_KEY);
     let is_untested = is_valid && findings.contains(&Finding::UNTESTED);
     if is_untested && options.checks.max_key_share.is_some() && !has_key_share {
-        marks.push(Mark::UnmeasuredKeyShare);
+        marks.push(RunMark::UnmeasuredKeyShare);
     }
     findings.into_iter().map(Label::from).chain(marks.into_iter().map(Label::Mark)).collect()
 }

@@ -388,5 +388,8 @@ fn explanations_of_a_gossiped_counter_are_true() {
     assert!(twice.iter().any(|line| line.contains("and again at")), "{twice:#?}");
     sentences(Program::of::<Gossiper<Forgets>>(), "--nemesis partition --nemesis-interval 1");
     let too_many = sentences(Program::of::<Gossiper<OneTooMany>>(), "");
-    assert!(too_many.iter().any(|line| line.contains("do not show")), "{too_many:#?}");
+    assert!(
+        !too_many.is_empty() && too_many.iter().all(|line| line.contains("final read")),
+        "{too_many:#?}"
+    );
 }
