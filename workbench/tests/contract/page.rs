@@ -30,8 +30,7 @@ impl Page {
     /// The page's state, if the current round is over.
     pub fn final_state(&self) -> Option<Json> {
         let state = self.state();
-        (state["doing"].is_null() && state["is_stale"] == false && state["kind"].is_string())
-            .then_some(state)
+        (state["doing"].is_null() && state["kind"].is_string()).then_some(state)
     }
 
     /// The experiment that the lab opens with, once the stage is built.

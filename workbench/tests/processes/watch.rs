@@ -206,16 +206,14 @@ impl Watch {
     pub fn wait_for(&self, kind: &str) -> Json {
         wait_until(kind, || {
             let state = self.state();
-            let is_over = state["doing"].is_null() && state["is_stale"] == false;
-            (is_over && state["kind"] == kind).then_some(state)
+            (state["doing"].is_null() && state["kind"] == kind).then_some(state)
         })
     }
 
     pub fn wait_for_end_of_round(&self) {
         wait_until("the end of the round", || {
             let state = self.state();
-            let is_over = state["doing"].is_null() && state["is_stale"] == false;
-            (is_over && state["kind"].is_string()).then_some(())
+            (state["doing"].is_null() && state["kind"].is_string()).then_some(())
         });
     }
 

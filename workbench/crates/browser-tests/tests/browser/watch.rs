@@ -15,6 +15,7 @@ use crate::looks::Looks;
 
 crate::tests![
     the_page_follows_each_save,
+    the_page_never_shows_two_verdicts,
     the_button_advances_to_the_next_challenge,
     the_page_looks_right_in_every_view,
     the_page_says_when_watching_has_ended,
@@ -23,6 +24,7 @@ crate::tests![
 
 const CARGO: &str = "#!/bin/sh
 read source <my-stage/src/lib.rs
+while test -e hold-build; do sleep 0.1; done
 case $source in
     broadcast-*|stage-*|unique-ids) echo $source >built;;
     *) echo \"error: cannot find \\`$source\\` in this scope, nor in any other that is as wide as this\" >&2
@@ -128,7 +130,7 @@ fn program(path: &Path, text: &str) -> Result<()> {
 async fn wait_for_report(page: &Page, verdict: &str) -> Result<()> {
     let title = "document.querySelector('#run').contentDocument?.title ?? ''";
     let ended = "document.querySelector('#doing').textContent === ''";
-    let seen = "!document.querySelector('#run').hidden";
+    let seen = "document.querySelector('#run').checkVisibility({ visibilityProperty: true })";
     page.wait_for(&format!("{ended} && {seen} && ({title}).startsWith('{verdict}: ')")).await
 }
 
@@ -166,6 +168,38 @@ async fn the_page_follows_each_save(browser: &Browser) -> Result<()> {
     page.close().await
 }
 
+async fn the_page_never_shows_two_verdicts(browser: &Browser) -> Result<()> {
+    let watch = Watch::start("broadcast-3c")?;
+    let page = browser.page(View::DESK).await?;
+    page.open(&watch.address).await?;
+    wait_for_report(&page, "Valid").await?;
+    page.run(include_str!("verdicts.js")).await?;
+
+    let hold = watch.folder.path().join("hold-build");
+    let mut expected = vec!["valid"];
+    for (source, verdict) in [
+        ("broadcast-3b", "invalid"),
+        ("broadcast-3c", "valid"),
+        ("typo", "broken"),
+        ("broadcast-3b", "invalid"),
+        ("typo", "broken"),
+        ("broadcast-3c", "valid"),
+    ] {
+        fs::write(&hold, "")?;
+        watch.save(source)?;
+        page.wait_for("sampledVerdicts.at(-1).startsWith('building')").await?;
+        fs::remove_file(&hold)?;
+        match verdict {
+            "valid" => wait_for_report(&page, "Valid").await?,
+            "invalid" => wait_for_report(&page, "Invalid").await?,
+            _ => wait_for_text(&page, "cannot find").await?,
+        }
+        expected.extend(["building", verdict]);
+    }
+    assert_eq!(page.evaluate::<Vec<String>>("sampledVerdicts").await?, expected);
+    page.close().await
+}
+
 async fn the_button_advances_to_the_next_challenge(browser: &Browser) -> Result<()> {
     let watch = Watch::start_with("broadcast-3c", "--challenge my-stage")?;
     let page = browser.page(View::DESK).await?;
@@ -194,13 +228,18 @@ async fn the_page_looks_right_in_every_view(browser: &Browser) -> Result<()> {
 }
 
 async fn the_page_says_when_watching_has_ended(browser: &Browser) -> Result<()> {
-    let mut watch = Watch::start("broadcast-3c")?;
+    let mut watch = Watch::start_with("broadcast-3c", "--challenge my-stage")?;
     let page = browser.page(View::DESK).await?;
     page.open(&watch.address).await?;
     wait_for_report(&page, "Valid").await?;
+    page.wait_for("document.querySelector('#next').checkVisibility()").await?;
     watch.end()?;
-    page.wait_for("document.querySelector('#doing').textContent === 'The workbench has stopped'")
+    page.wait_for("document.querySelector('#headline').textContent.includes('has stopped')")
         .await?;
+    assert!(page.evaluate::<String>("document.title").await?.starts_with("Stopped: my-stage"));
+    assert!(page.evaluate::<bool>("document.querySelector('#next').hidden").await?);
+    let filter = "getComputedStyle(document.querySelector('#run')).filter";
+    assert_eq!(page.evaluate::<String>(filter).await?, "grayscale(1)");
     page.close().await
 }
 

@@ -36,10 +36,8 @@ struct Shown {
     title: String,
     /// The current activity, or `None` between rounds. A round is the work that follows a change to the source.
     doing: Option<String>,
-    /// The last round's result, or `None` until the first round has one.
+    /// The current round's result, or `None` until it has one.
     kind: Option<RoundKind>,
-    /// Whether `kind` is from before the latest change to the source.
-    is_stale: bool,
     headline: String,
     /// The text to show if there is no report.
     text: Option<String>,
@@ -72,6 +70,21 @@ struct Shown {
     report: Vec<u8>,
 }
 
+impl Shown {
+    /// Removes the result, and everything that belongs to it.
+    fn clear_result(&mut self) {
+        self.version += 1;
+        self.kind = None;
+        self.headline.clear();
+        self.text = None;
+        self.clues.clear();
+        self.command = None;
+        self.report_version = None;
+        self.smallest = None;
+        self.next = None;
+    }
+}
+
 impl WatchPage {
     /// Serves the page. The returned receiver gets the next challenge's name when the user asks to continue.
     ///
@@ -102,10 +115,7 @@ impl WatchPage {
             _ => stage.to_owned(),
         };
         shown.hints = hints.map(str::to_owned);
-        shown.is_stale = true;
-        shown.next = None;
-        // The previous smallest run may no longer fail with the new source.
-        shown.smallest = None;
+        shown.clear_result();
         shown.run_smallest =
             format!("make simulate MODULE={stage} SCENARIO={STORE}/{stage}/latest/scenario.toml");
     }
@@ -116,19 +126,18 @@ impl WatchPage {
         shown.doing = Some(what.to_owned());
     }
 
-    /// Shows a verdict before its report is ready. Until then, the page keeps the previous report.
+    /// Shows a verdict alone, until its report is ready.
     pub fn judged(&self, kind: RoundKind, headline: &str) {
-        let mut shown = self.shown.lock();
-        shown.version += 1;
-        shown.kind = Some(kind);
-        shown.is_stale = false;
-        headline.clone_into(&mut shown.headline);
+        self.found(&RoundOutcome::of(kind, headline, String::new()));
     }
 
+    /// Replaces the whole result at once, so that the page never gets parts of two results.
     pub fn found(&self, outcome: &RoundOutcome) {
         let RoundOutcome { kind, headline, text, failure, report, next, .. } = outcome;
-        self.judged(*kind, headline);
         let mut shown = self.shown.lock();
+        shown.version += 1;
+        shown.kind = Some(*kind);
+        shown.headline.clone_from(headline);
         let (text, clues, command) = match failure {
             Some(failed) => (failed.evidence(), failed.clues_for_page(), failed.command.clone()),
             None => (text.clone(), String::new(), None),

@@ -3,12 +3,13 @@
 "use strict";
 
 const PAUSE_MS = 250;
-const SIGNS = { valid: "✓", invalid: "✗", broken: "✗" };
+const SIGNS = { valid: "✓", invalid: "✗", broken: "✗", stopped: "Stopped:" };
 
 const element = (id) => document.getElementById(id);
 let seen;
-let shownKind;
 let shownReport;
+/** The verdict of the last report that was visible, and how far the reader had scrolled it. */
+let lastView = {};
 let token;
 let latest;
 let isInLab;
@@ -18,9 +19,9 @@ function show(state) {
   isInLab ??= state.begins_in_lab || location.hash.startsWith("#lab");
   isInLab &&= state.has_lab;
   // A valid result is provisional until the sweep ends, but an invalid result is final.
-  const isOpen = state.is_stale || (state.doing && state.kind === "valid");
+  const isOpen = state.doing && state.kind === "valid";
   document.title = `${isOpen ? "…" : (SIGNS[state.kind] ?? "…")} ${state.title}`;
-  document.body.className = [state.kind, state.is_stale && "stale", isInLab && "in-lab"].filter(Boolean).join(" ");
+  document.body.className = [state.kind, isInLab && "in-lab"].filter(Boolean).join(" ");
   element("stage").textContent = state.title;
   element("headline").textContent = state.headline;
   element("doing").textContent = state.doing ? `${state.doing} …` : "";
@@ -33,14 +34,11 @@ function show(state) {
   element("to-lab").ariaPressed = isInLab;
   element("lab").hidden = !isInLab;
   token = state.token;
-  if (isInLab) element("lab").refresh(token, state.instance);
+  if (isInLab && state.kind !== "stopped") element("lab").refresh(token, state.instance);
+  if (state.report_version !== shownReport) showReport(state);
   showFailure(state);
   element("text").textContent = state.text ?? "";
   element("text").hidden = state.text === null;
-  element("run").hidden = state.report_version === null;
-  if (state.report_version !== null && state.report_version !== shownReport) {
-    showReport(state);
-  }
 }
 
 // Shows what a failing run's report doesn't have, such as a broken rule or the compiler's warnings.
@@ -53,16 +51,38 @@ function showFailure({ clues, command, hints, smallest }) {
   }
 }
 
-// Shows a new report. Keeps the scroll position, unless the verdict has changed.
-function showReport(state) {
+/**
+ * Hides the report at once, and shows the new one when it has loaded. Keeps the scroll position if the verdict is the same.
+ * @param {{ kind: string | null, report_version: number | null }} state
+ */
+function showReport({ kind, report_version: version }) {
   const run = element("run");
-  const top = state.kind === shownKind ? run.contentWindow.scrollY : 0;
-  // Don't scroll to position 0, because the reader may start to scroll before the report has loaded.
-  run.onload = top > 0 ? () => run.contentWindow.scrollTo({ top, behavior: "instant" }) : null;
+  if (run.checkVisibility({ visibilityProperty: true })) lastView.top = run.contentWindow.scrollY;
+  shownReport = version;
+  run.hidden = version === null;
+  run.classList.add("loading");
+  if (run.hidden) return;
+  run.onload = async () => {
+    // The server has only its latest report, which may belong to a verdict that this page hasn't polled yet.
+    const current = await fetch("state").then((answer) => answer.json()).catch(() => ({}));
+    if (current.report_version !== version || shownReport !== version) return;
+    if (run.contentWindow.location.search !== `?${version}`) return;
+    if (kind === lastView.kind) run.contentWindow.scrollTo({ top: lastView.top, behavior: "instant" });
+    lastView = { kind, top: 0 };
+    run.classList.remove("loading");
+  };
   // Setting `src` would add every round to the browser's history.
-  run.contentWindow.location.replace(`report?${state.report_version}`);
-  shownKind = state.kind;
-  shownReport = state.report_version;
+  run.contentWindow.location.replace(`report?${version}`);
+}
+
+/**
+ * Replaces the verdict and its buttons with the reason why the page gets no more updates.
+ * @param {string} headline
+ */
+function showStopped(headline) {
+  seen = undefined;
+  if (!latest) element("headline").textContent = headline;
+  else if (latest.headline !== headline) show({ ...latest, kind: "stopped", headline, doing: null, next: null, smallest: null });
 }
 
 function showLab(isShown) {
@@ -80,12 +100,10 @@ async function look() {
       if (state.version !== seen) show(state);
       seen = state.version;
     } else {
-      element("doing").textContent = "This page has no valid token: open the address that your terminal shows";
-      seen = undefined;
+      showStopped("This page has no valid token: open the address that your terminal shows.");
     }
   } catch {
-    element("doing").textContent = "The workbench has stopped";
-    seen = undefined;
+    showStopped("The workbench has stopped, so this page is out of date.");
   }
   setTimeout(look, PAUSE_MS);
 }
