@@ -20,6 +20,12 @@ class StepList {
   }
 
   show(experiment, run) {
+    this.showSteps(experiment, run);
+    this.showSettings();
+  }
+
+  /** @type {(experiment: object, run: LabRun) => void} */
+  showSteps(experiment, run) {
     Object.assign(this, { experiment, run });
     const last = run.replies.find((reply) => reply.is_final);
     this.rows = [
@@ -29,7 +35,6 @@ class StepList {
       ...(last ? [this.fixedRow(last.at, "final reads (automatic)")] : []),
     ].sort((one, other) => one.at - other.at);
     refill(this.root, this.rows.map(({ item }) => item));
-    this.showSettings();
     this.showTime();
   }
 
