@@ -56,12 +56,15 @@ const messageOffers = ({ message }, run, at) => {
   const old = run.stepOf(message);
   const latency = Math.max(Math.round((at - run.trace.sent[message]) * 1000), 0);
   const isHeld = old?.latency === HELD;
+  // A latency and a second copy combine, but a drop replaces both.
+  const kept = { ...old, ...step, lost: undefined };
+  const canArrive = at < run.to;
   return [
-    isHeld && { label: "Release now", key: "g", step: { ...step, latency } },
+    isHeld && canArrive && { label: "Release now", key: "g", step: { ...kept, latency } },
     !old?.lost && faultOffer("Drop", "d", { ...step, lost: true }),
-    !old?.duplicated && faultOffer("Deliver twice", "2", { ...step, duplicated: true }),
-    !isHeld && faultOffer("Hold", "h", { ...step, latency: HELD }),
-    !isHeld && { label: "Deliver now", key: "g", step: { ...step, latency } },
+    !old?.duplicated && faultOffer("Deliver twice", "2", { ...kept, duplicated: true }),
+    !isHeld && faultOffer("Hold", "h", { ...kept, latency: HELD }),
+    !isHeld && canArrive && { label: "Deliver now", key: "g", step: { ...kept, latency } },
   ];
 };
 

@@ -92,7 +92,7 @@ const messageInWords = (step, run) => {
 const messageFaultInWords = ({ from, to, lost, duplicated, latency }) => {
   const link = `${from} → ${to}`;
   if (lost) return `drop ${link}`;
-  if (latency === HELD) return `hold ${link}`;
+  if (latency === HELD) return `hold ${link}${duplicated ? ", then deliver it twice" : ""}`;
   return `deliver ${link}${duplicated ? " twice" : ""}${Number.isFinite(latency) ? ` after ${latency} ms` : ""}`;
 };
 
