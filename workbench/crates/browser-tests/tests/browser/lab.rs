@@ -13,6 +13,9 @@ crate::tests![
     two_clicks_lose_a_value_and_can_be_undone,
     a_broken_guarantee_is_played_before_it_is_announced,
     a_protocol_violation_is_quoted_as_the_node_sent_it,
+    a_fault_beyond_the_challenge_is_noted_only_if_the_failure_needs_it,
+    a_change_builds_on_one_that_is_still_running,
+    a_held_message_stays_held_until_it_can_arrive,
     a_held_link_is_listed_and_can_be_unticked,
     a_request_that_waits_for_a_leader_opens_at_the_election,
     keys_kill_and_restart_a_node,
@@ -134,6 +137,60 @@ async fn a_protocol_violation_is_quoted_as_the_node_sent_it(browser: &Browser) -
     let (_watch, page) = open(browser, DESK).await?;
     page.run(&format!("document.querySelector('cluster-lab').board.verdict.show({run})")).await?;
     shows(&page, ".lab-why", quotation).await?;
+    page.close().await
+}
+
+/// Opens a scenario in which n0 broadcasts a value to n1, followed by these steps.
+async fn open_two_nodes(page: &Page, steps: &str) -> Result<()> {
+    let steps = format!("steps = [{{ at = 0, node = 'n0', op = 'broadcast' }}, {steps}]");
+    let scenario = format!("workload = 'broadcast'\nnode-count = 2\nlatency = 100\n{steps}");
+    page.run(&format!("document.querySelector('cluster-lab').openScenario({scenario:?})")).await
+}
+
+async fn a_fault_beyond_the_challenge_is_noted_only_if_the_failure_needs_it(
+    browser: &Browser,
+) -> Result<()> {
+    const WHY: &str = "document.querySelector('.lab-why').textContent";
+    let flags = "--lab -- -w broadcast --node-count 2 --time-limit 1 --nemesis partition";
+    let (watch, page) = (Watch::start_with("broadcast-3b", flags)?, browser.page(DESK).await?);
+    enter(&page, &watch).await?;
+    for (steps, is_noted) in [
+        ("{ at = 0.05, partition = 'n0 | n1' }, { at = 0.9, pause = 'n1' }", false),
+        ("{ at = 0.9, kill = 'n1' }", true),
+    ] {
+        open_two_nodes(&page, steps).await?;
+        shows(&page, ".lab-verdict", "Guarantee broken").await?;
+        let why: String = page.evaluate(WHY).await?;
+        assert_eq!(why.contains("beyond the stage's challenge"), is_noted, "{steps}: {why}");
+    }
+    page.close().await
+}
+
+async fn a_change_builds_on_one_that_is_still_running(browser: &Browser) -> Result<()> {
+    const UNTICK_BOTH: &str =
+        "['#step-1', '#step-2'].forEach((tick) => document.querySelector(tick).click())";
+    let (_watch, page) = open(browser, DESK).await?;
+    open_two_nodes(&page, "{ at = 0.5, pause = 'n0' }, { at = 0.6, pause = 'n1' }").await?;
+    page.run(UNTICK_BOTH).await?;
+    shows(&page, ".lab-status", "Without “pause n1”").await?;
+    let scenario: String = page.evaluate(SCENARIO).await?;
+    assert!(!scenario.contains("pause"), "{scenario}");
+    page.close().await
+}
+
+async fn a_held_message_stays_held_until_it_can_arrive(browser: &Browser) -> Result<()> {
+    const OFFERS: &str =
+        "[...document.querySelectorAll('[data-offer]')].map((offer) => offer.dataset.offer)";
+    let (_watch, page) = open(browser, DESK).await?;
+    open_two_nodes(&page, "").await?;
+    choose(&page, "n0 n1 1", "Hold").await?;
+    shows(&page, CLOCK, "11.000 s").await?;
+    page.click("[data-key='n0 n1 1']").await?;
+    assert_eq!(page.evaluate::<Vec<String>>(OFFERS).await?, ["Drop", "Deliver twice"]);
+    page.click("[data-offer='Deliver twice']").await?;
+    shows(&page, ".lab-steps", "hold n0 → n1, then deliver it twice").await?;
+    shows(&page, "#lab-scenario", "duplicated = true").await?;
+    shows(&page, ".lab-verdict", "Guarantee broken").await?;
     page.close().await
 }
 
