@@ -155,5 +155,6 @@
     document.querySelectorAll('pre > code.language-sh').forEach(code => splitIntoLines(code));
 
     // mdBook's copy button calls this function. Its own version would copy the callouts, and an empty line after each line.
-    window.playground_text = block => block.querySelector('code').textContent.replace(/ (\/\/|#)( [①-⑳])+$/gm, '');
+    // With a final newline, some terminals would run a pasted command at once.
+    window.playground_text = block => block.querySelector('code').textContent.replace(/ (\/\/|#)( [①-⑳])+$/gm, '').trimEnd();
 })();

@@ -63,10 +63,12 @@
         }
     });
 
-    // Another book at the same address may have stored a theme that this one doesn't have.
-    const theme = ['rust', 'coal', 'ayu'].find(name => document.documentElement.classList.contains(name));
-    if (theme) {
-        document.getElementById(`mdbook-theme-${theme === 'rust' ? 'light' : 'navy'}`)?.click();
+    // The book has only a light and a dark theme, but another book at the same address may have stored one of the others.
+    for (const [unused, replacement] of Object.entries({ rust: 'light', coal: 'navy', ayu: 'navy' })) {
+        if (document.documentElement.classList.contains(unused)) {
+            document.getElementById(`mdbook-theme-${replacement}`)?.click();
+        }
+        document.getElementById(`mdbook-theme-${unused}`)?.parentElement.remove();
     }
 
     // On paper: light, and with nothing folded away.
