@@ -217,9 +217,19 @@ class RunReplay extends HTMLElement {
     const step = state.delivery === undefined ? "" : `${describeMessage(trace, state.delivery)}. `;
     controls.say(step, this.words(this.pointed), clock.isPlaying);
     this.inspector.draw(state);
-    // A still picture shows a whole millisecond, but a moving one only what has happened so far.
-    controls.showCaption(this.captions.findLastIndex(({ at }) => at <= clock.time + (clock.still ? MOMENT : 0)));
+    controls.showCaption(this.captions.findLastIndex(({ at }) => this.hasShown(at)));
     controls.ring.setAttribute("aria-label", `${counted(trace.nodes, "node")}. ${describeFaults(trace, state)}`);
+  }
+
+  /**
+   * Whether the picture has reached a caption's moment. A still picture shows a whole millisecond, but a moving one only
+   * what has happened so far, and a step only some of a moment's messages.
+   * @type {(at: number) => boolean}
+   */
+  hasShown(at) {
+    const { clock, stepper: { stop }, trace } = this;
+    if (stop && stop.ended < trace.endedBy(at + MOMENT)) return false;
+    return at <= clock.time + (clock.still ? MOMENT : 0);
   }
 
   /** Describes the picture in words. */
