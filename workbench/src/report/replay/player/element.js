@@ -88,7 +88,10 @@ class RunReplay extends HTMLElement {
         this.stepper.goTo(message);
         this.inspector.select({ message });
       }
-      if (node !== undefined || message !== undefined) controls.unfold();
+      if (node === undefined && message === undefined) return;
+      controls.unfold();
+      this.paint();
+      this.inspector.root.scrollIntoView({ block: "nearest" });
     });
     controls.values.addEventListener("pointermove", (event) => {
       const at = this.panel.at(event);
