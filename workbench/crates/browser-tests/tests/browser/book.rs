@@ -19,7 +19,13 @@ crate::tests![
     only_an_untouched_replay_plays_from_its_beginning,
     playing_leaves_time_to_read_each_caption,
     a_single_value_has_the_colour_of_the_legend,
+    a_clicked_message_is_shown_on_the_screen,
+    a_caption_waits_for_the_last_message_of_its_moment,
     a_listing_is_copied_as_it_is_written,
+    the_keyboard_copies_a_command_without_its_newline,
+    arrow_keys_reach_the_dark_theme,
+    a_phone_closes_the_sidebar_after_a_jump_within_the_page,
+    a_search_result_opens_only_the_fold_with_its_words,
     one_click_shows_the_whole_source_of_a_stage,
     the_map_leads_to_the_chapters,
     a_page_names_the_next_one,
@@ -283,6 +289,84 @@ async fn a_single_value_has_the_colour_of_the_legend(browser: &Browser) -> Resul
     page.close().await
 }
 
+async fn a_clicked_message_is_shown_on_the_screen(browser: &Browser) -> Result<()> {
+    const CLICK_A_MESSAGE: &str = "(({ ring, controls }) => {
+        controls.ring.scrollIntoView({ block: 'end', behavior: 'instant' });
+        const { left, top, right, bottom } = controls.ring.getBoundingClientRect();
+        for (let clientY = top; clientY < bottom; clientY += 4) {
+            for (let clientX = left; clientX < right; clientX += 4) {
+                const click = new MouseEvent('click', { clientX, clientY, bubbles: true });
+                if (ring.messageAt(click) === undefined || ring.endAt(click) !== undefined) continue;
+                return controls.ring.dispatchEvent(click);
+            }
+        }
+    })(document.querySelector('run-replay'))";
+    let page = open_page(browser, SMALL_LAPTOP, "broadcast-3c").await?;
+    page.wait_for_redraw().await?;
+    assert!(page.evaluate::<bool>(CLICK_A_MESSAGE).await?);
+    let bottom =
+        "document.querySelector('.replay-inspected-message').getBoundingClientRect().bottom";
+    page.wait_for(&format!("{bottom} > 0 && {bottom} <= innerHeight")).await?;
+    page.close().await
+}
+
+async fn a_caption_waits_for_the_last_message_of_its_moment(browser: &Browser) -> Result<()> {
+    const STEP_TO_THE_CAPTION: &str = "((replay) => {
+        const caption = () => replay.querySelector('.replay-captions [aria-current]').textContent;
+        for (let step = 0; step < 100 && !caption().includes('All five nodes have it'); step++) {
+            replay.stepper.delivery(1);
+            replay.paint();
+        }
+        return [replay.time, [0, 1, 2, 3, 4].filter((node) => replay.state.knows(node, 0)).length];
+    })(document.querySelector('run-replay'))";
+    let page = open_page(browser, View::DESK, "broadcast-3c").await?;
+    assert_eq!(page.evaluate::<(f64, usize)>(STEP_TO_THE_CAPTION).await?, (0.2, 5));
+    page.close().await
+}
+
+async fn the_keyboard_copies_a_command_without_its_newline(browser: &Browser) -> Result<()> {
+    const PREPARE: &str = "document.execCommand = () => (window.copied = document.querySelector('body > textarea').value);
+        document.querySelector('main > pre:has(.language-sh) .clip-button').focus()";
+    let page = open_page(browser, View::DESK, "broadcast-3c").await?;
+    page.run(PREPARE).await?;
+    assert!(page.evaluate::<bool>("document.activeElement.matches('.clip-button')").await?);
+    page.wait_for("document.activeElement.checkVisibility({ opacityProperty: true })").await?;
+    page.press("Enter").await?;
+    let copied: String = page.evaluate("copied").await?;
+    assert!(copied.starts_with("make ") && !copied.ends_with('\n'), "{copied:?}");
+    page.close().await
+}
+
+async fn arrow_keys_reach_the_dark_theme(browser: &Browser) -> Result<()> {
+    let page = open_page(browser, View::DESK, "setup").await?;
+    page.click("#mdbook-theme-toggle").await?;
+    page.press("ArrowDown").await?;
+    assert_eq!(page.evaluate::<String>("document.activeElement.id").await?, "mdbook-theme-navy");
+    page.close().await
+}
+
+async fn a_phone_closes_the_sidebar_after_a_jump_within_the_page(browser: &Browser) -> Result<()> {
+    let page = open_page(browser, View::PHONE, "setup").await?;
+    page.tap("#mdbook-sidebar-toggle").await?;
+    page.tap(".sidebar a[href^='#']").await?;
+    page.wait_for("location.hash && !document.querySelector('.sidebar').checkVisibility()").await?;
+    page.run("localStorage.clear()").await?;
+    page.close().await
+}
+
+async fn a_search_result_opens_only_the_fold_with_its_words(browser: &Browser) -> Result<()> {
+    let page = browser.page(View::DESK).await?;
+    page.open(&search(&page, "fifty digits").await?[0]).await?;
+    let mark =
+        "[...document.querySelectorAll('mark')].find((mark) => mark.textContent === 'fifty')";
+    page.wait_for(&format!("{mark}?.checkVisibility()")).await?;
+    assert_eq!(
+        page.evaluate::<usize>("document.querySelectorAll('details[open]').length").await?,
+        1
+    );
+    page.close().await
+}
+
 async fn a_listing_is_copied_as_it_is_written(browser: &Browser) -> Result<()> {
     const COPY: &str = "(() => {
         let copied;
@@ -388,23 +472,17 @@ async fn a_theme_that_the_book_does_not_have_is_replaced(browser: &Browser) -> R
 }
 
 async fn the_search_finds_definitions_and_chapters_by_their_ideas(browser: &Browser) -> Result<()> {
-    const RESULTS: &str =
-        "[...document.querySelectorAll('#mdbook-searchresults a')].map((link) => link.href)";
     for (term, address) in [
         ("partition", "glossary.html?highlight=partition#partition"),
         ("idempotent", "glossary.html?highlight=idempotent#idempotent"),
         ("retry", "broadcast-3c.html"),
         ("gossip", "epidemics.html"),
+        ("make watch", "#watching-a-stage"),
+        ("make shrink", "#shrinking"),
+        ("make new", "#creating-a-stage"),
     ] {
         let page = browser.page(View::DESK).await?;
-        open_search(&page).await?;
-        page.run(&format!(
-            "document.activeElement.value = '{term}'; \
-             document.activeElement.dispatchEvent(new Event('keyup', {{ bubbles: true }}))"
-        ))
-        .await?;
-        page.wait_for(&format!("{RESULTS}.length > 0")).await?;
-        let results: Vec<String> = page.evaluate(RESULTS).await?;
+        let results = search(&page, term).await?;
         assert!(results.iter().take(5).any(|result| result.contains(address)), "{results:#?}");
         page.close().await?;
     }
@@ -424,11 +502,20 @@ async fn an_arrow_key_scrolls_wide_code_instead_of_turning_the_page(
     page.close().await
 }
 
-/// Opens the first page, and presses mdBook's search key.
-async fn open_search(page: &Page) -> Result<()> {
+/// Searches from the first page, and returns the addresses of the results.
+async fn search(page: &Page, term: &str) -> Result<Vec<String>> {
+    const RESULTS: &str =
+        "[...document.querySelectorAll('#mdbook-searchresults a')].map((link) => link.href)";
     page.open_file(&folder()?.join("index.html"), "").await?;
     page.press("s").await?;
-    page.wait_for("document.activeElement.matches('input')").await
+    page.wait_for("document.activeElement.matches('input')").await?;
+    page.run(&format!(
+        "document.activeElement.value = '{term}'; \
+         document.activeElement.dispatchEvent(new Event('keyup', {{ bubbles: true }}))"
+    ))
+    .await?;
+    page.wait_for(&format!("{RESULTS}.length > 0")).await?;
+    page.evaluate(RESULTS).await
 }
 
 async fn old_addresses_redirect_in_a_book_opened_from_files(browser: &Browser) -> Result<()> {
