@@ -29,6 +29,8 @@
     if (!link || !replay) return;
     if (link.dataset.value !== undefined) replay.follow(Number(link.dataset.value));
     replay.time = Number(link.dataset.at);
+    // Following the link resets the focus, and that happens after this event.
+    setTimeout(() => replay.focus({ preventScroll: true }));
   });
 }
 
@@ -130,6 +132,8 @@ if (document.getElementById("history-data")) {
   form.addEventListener("submit", (event) => event.preventDefault());
   // The fields are emptied after the event.
   form.addEventListener("reset", () => setTimeout(filter));
+  // After Back, the browser restores the fields without an event.
+  window.addEventListener("pageshow", ({ persisted }) => persisted || setTimeout(filter));
   pager.addEventListener("click", (event) => {
     const to = event.target.dataset.page;
     if (!to) return;

@@ -68,6 +68,7 @@ async fn a_lost_value_is_one_click_from_the_verdict(browser: &Browser) -> Result
     assert!((time - at.parse::<f64>()?).abs() < 0.001, "{time}, and not {at}");
     let followed: String = page.evaluate("document.querySelector('.replay-follow').value").await?;
     assert_eq!(followed, value);
+    page.wait_for(&format!("document.activeElement === {player}")).await?;
     page.wait_for(&format!(
         "{player}.getBoundingClientRect().top < innerHeight && \
          {player}.getBoundingClientRect().bottom > 0"
@@ -136,6 +137,13 @@ async fn the_history_can_be_filtered(browser: &Browser) -> Result<()> {
         .evaluate("[...document.querySelectorAll('#rows tbody tr')].filter((row) => row.cells[3].textContent !== 'n2').length")
         .await?;
     assert_eq!(others, 0);
+
+    // An unload handler keeps the page out of the back/forward cache, so Back restores only its fields.
+    page.run("addEventListener('unload', () => {})").await?;
+    page.open("about:blank").await?;
+    page.run("history.back()").await?;
+    page.wait_for_redirect("/report.html").await?;
+    page.wait_for(&format!("document.querySelector('#count')?.textContent === {some:?}")).await?;
     page.close().await
 }
 
