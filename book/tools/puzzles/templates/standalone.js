@@ -4,7 +4,7 @@
 // A page that is opened from disk may not fetch a file, import a module or start a worker from a file, but it may load
 // a classic script. So the simulator is a string in simulator.js, and workers start from a Blob.
 
-/** The same as in `make lab`. */
+/** How long a question may take. */
 const TIME_LIMIT_SECONDS = 15;
 
 /** The exit status of the simulator if the question is wrong. */
