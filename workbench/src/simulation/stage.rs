@@ -11,7 +11,8 @@ use runner::cluster::tasks::Program;
 use runner::console::print_stderr;
 use runner::system::{PanicTrace, test_log_file, test_log_name, without_test_capture};
 use workbench_make::Workspace;
-use workbench_make::workspace::FlagsFor;
+use workbench_make::shell::quoted;
+use workbench_make::workspace::{FlagsFor, StageCrate};
 use world::checker::Verdict;
 use world::plan::scenario::ScenarioFile;
 use world::text::wrap;
@@ -100,9 +101,23 @@ impl Stage {
         let workspace = Workspace::read(&workspace_root()).ok();
         let folder = workspace.as_ref().and_then(|workspace| workspace.own_stage_of(&self.name));
         let folder = folder.unwrap_or(&self.name);
-        let command = format!("make simulate MODULE={folder} SCENARIO=… with this file:\n\n{text}");
+        let scenario = match saved_experiment(folder, text) {
+            Some(path) => quoted(path.display()),
+            None => format!("… with this file:\n\n{text}"),
+        };
+        let command = format!("make simulate MODULE={folder} SCENARIO={scenario}");
         simulated::<H>(&options, options.seed_or_random(), command)
     }
+}
+
+/// The path of the stage's saved experiment that has this text, relative to the repository's root.
+fn saved_experiment(stage: &str, text: &str) -> Option<PathBuf> {
+    let root = workspace_root();
+    let folder = StageCrate::find(&root, stage).folder.join("experiments");
+    let mut files = fs::read_dir(root.join(&folder)).ok()?.flatten();
+    let file =
+        files.find(|file| fs::read_to_string(file.path()).is_ok_and(|saved| saved == text))?;
+    Some(folder.join(file.file_name()))
 }
 
 /// Finds the root of the repository in which the tests run. The path from compile time is only a fallback. That path

@@ -295,7 +295,7 @@ async fn an_experiment_survives_a_code_change_and_a_new_page(browser: &Browser) 
     for key in ["c", "u", "t", "Enter"] {
         page.press(key).await?;
     }
-    shows(&page, "#lab-kept", "Saved as my-stage/experiments/cut.toml").await?;
+    shows(&page, "#lab-kept", "MODULE=my-stage SCENARIO=my-stage/experiments/cut.toml").await?;
     watch.save("broadcast-3c")?;
     shows(&page, "#lab-kept", "cut is now valid").await?;
     shows(&page, ".lab-status", "with your new code. Guarantee holds.").await?;

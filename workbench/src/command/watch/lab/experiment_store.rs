@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use workbench_make::files;
 use workbench_make::own_stage::{crate_name, workload_code};
+use workbench_make::shell::quoted;
 use workbench_make::workspace::StageCrate;
 use world::error::Error;
 
@@ -65,7 +66,9 @@ impl ExperimentStore {
         files.retain(|(path, text)| !fs::read_to_string(path).is_ok_and(|old| old == *text));
         if let Some((taken, _)) = files.iter().find(|(path, _)| path.symlink_metadata().is_ok()) {
             let taken = taken.display();
-            return Err(Error::Asked(format!("{taken} already exists: choose another name")));
+            return Err(Error::Asked(format!(
+                "the file {taken} already exists: choose another name"
+            )));
         }
         for (path, text) in files {
             files::replace(path, text).map_err(Error::path("write", path))?;
@@ -75,9 +78,11 @@ impl ExperimentStore {
                 "Wrote {}. It passes once the run is valid: make test MODULE={stage}",
                 test.display()
             ),
-            false => {
-                format!("Saved as {}. It runs again whenever you save your code.", path.display())
-            }
+            false => format!(
+                "Saved. It runs again whenever you save your code. To run it in a terminal: \
+                 make simulate MODULE={stage} SCENARIO={}",
+                quoted(path.display())
+            ),
         })
     }
 
@@ -96,7 +101,7 @@ const SCENARIO: &str = include_str!("../experiments/{name}.toml");
 fn the_run_is_valid() {{
     let stage = Stage::with_flags(env!("CARGO_PKG_NAME"), ""){with_workload};
     let run = stage.scenario::<Server>(SCENARIO);
-    assert_eq!(run.results.verdict, Verdict::Valid, "{{run}}");
+    assert!(run.results.verdict == Verdict::Valid, "the run is not valid; {{run}}");
 }}
 "#
         )
