@@ -20,6 +20,7 @@ crate::tests![
     a_solution_under_par_is_recognised,
     taps_solve_a_puzzle_and_the_correct_stage_survives,
     steps_that_also_break_the_correct_stage_do_not_count,
+    a_failed_request_is_not_blamed_on_the_correct_stage,
     every_puzzle_opens_with_play_on_the_screen,
     figure_8_opens_with_the_logs_of_the_crashed_leaders,
     the_puzzles_look_right_in_every_view,
@@ -299,6 +300,18 @@ async fn steps_that_also_break_the_correct_stage_do_not_count(browser: &Browser)
     page.run(PRETEND).await?;
     press_on(&page, "n3", "x").await?;
     shows(&page, "#reaction", "That doesn't count").await?;
+    page.close().await
+}
+
+async fn a_failed_request_is_not_blamed_on_the_correct_stage(browser: &Browser) -> Result<()> {
+    const DISCONNECT: &str = "const realFetch = fetch;
+        window.fetch = (path, options) =>
+            path === 'correct/lab/ask' ? Promise.reject(new TypeError()) : realFetch(path, options);
+        undefined";
+    let (_puzzles, page) = open(browser, DESK, "partition").await?;
+    page.run(DISCONNECT).await?;
+    press_on(&page, "n3", "x").await?;
+    shows(&page, "#reaction", "couldn't be checked").await?;
     page.close().await
 }
 

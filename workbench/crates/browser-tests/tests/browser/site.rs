@@ -16,6 +16,7 @@ use crate::replay::{LAPTOP, PHONE};
 crate::tests![
     every_answer_equals_the_native_one,
     clicks_solve_every_puzzle_at_par_in_its_chapter,
+    a_chapter_keeps_the_steps_and_the_score_of_its_puzzle,
     a_puzzle_is_downloaded_only_when_it_is_started,
     the_download_is_at_most_two_and_a_half_megabytes,
     links_work_on_disk_and_in_a_subfolder_of_a_static_host,
@@ -162,6 +163,27 @@ async fn clicks_solve_every_puzzle_at_par_in_its_chapter(browser: &Browser) -> R
     }
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
     Ok(())
+}
+
+async fn a_chapter_keeps_the_steps_and_the_score_of_its_puzzle(browser: &Browser) -> Result<()> {
+    let (puzzle, page) = (first_puzzle()?, browser.page(DESK).await?);
+    let chapter = format!("{}{}.html", on_disk()?, puzzle.chapter);
+    let its_box = format!("#puzzle-{}", puzzle.name);
+    page.open(&chapter).await?;
+    page.run("localStorage.clear()").await?;
+    start(&page, &puzzle).await?;
+    solve(&page, &puzzle).await?;
+
+    page.open(&chapter).await?;
+    shows(&page, &its_box, "Solved in 1 step").await?;
+    let full_page: String =
+        page.evaluate(&format!("document.querySelector('{its_box} a').href")).await?;
+    page.click(&format!("{its_box} button")).await?;
+    page.enter_frame(&format!("/play/{}/index.html", puzzle.name)).await?;
+    shows(&page, "#lab-par", "You: 1 step").await?;
+    page.open(&full_page).await?;
+    shows(&page, "#lab-par", "You: 1 step").await?;
+    page.close().await
 }
 
 async fn a_puzzle_is_downloaded_only_when_it_is_started(browser: &Browser) -> Result<()> {
