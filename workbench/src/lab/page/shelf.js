@@ -51,6 +51,7 @@ class Shelf {
     const link = new URL(location.pathname + (await packLink(this.lab.experiment)), location).href;
     try {
       await navigator.clipboard.writeText(link);
+      if (this.lab.puzzle) return "Copied. The link opens this puzzle with your steps.";
       return "Copied. The link contains the steps, not your code: whoever opens it needs make lab running with a stage.";
     } catch {
       return `Copy this: ${link}`;
