@@ -51,8 +51,8 @@ const inPuzzle = ({ start }, steps) => withSteps(start, [...start.steps.map((ste
  */
 const linkedInPuzzle = (puzzle, linked) => {
   const startOf = ({ settings, steps }) => JSON.stringify([
-    // A late step removes these two.
-    settings.filter(([name]) => name !== "time-limit" && name !== "final-read"),
+    // A link with a late step may omit the first two, and an older link spells out the default of the third.
+    settings.filter(([name, value]) => name !== "time-limit" && name !== "final-read" && !(name === "strict" && value === "true")),
     // The order of a step's keys means nothing.
     steps.filter((step) => step.fixed).map((step) => Object.keys(step).sort().map((key) => [key, step[key]])),
   ]);
