@@ -36,6 +36,16 @@ fn in_a_test(scenario: &str) -> Simulated {
 }
 
 #[test]
+fn a_late_step_overrides_the_time_limit_only_while_it_is_ticked() {
+    for (is_off, end) in [(false, 8.0), (true, 5.0)] {
+        let late = json!({"at": 7, "do": "pause", "nodes": ["n0"], "off": is_off});
+        let mut experiment = experiment(&[late]);
+        experiment.settings.push(("time-limit".into(), "5".into()));
+        assert_eq!(ask(json!({"run": experiment})).unwrap()["end"], end);
+    }
+}
+
+#[test]
 fn each_step_is_a_line_of_the_scenario_and_cut_links_accumulate() {
     let experiment = experiment(&[
         link(0.3, "heal", "n0", "n1"),

@@ -120,12 +120,25 @@ impl Experiment {
             final_order: self.final_order.clone(),
             ..Scenario::new(steps)
         };
-        let text = render(&self.settings, &written, &cluster.nodes);
+        let text = render(&self.settings_for(&written), &written, &cluster.nodes);
         let file = ScenarioFile::new(NAME, text.as_str());
         let options = Options { scenario: Some(file), ..cluster.clone() };
         let scenario = options.scenario()?.unwrap_or_default();
         limits::check_scenario(&scenario)?;
         Ok(Prepared { text, seed: options.seed_or_random(), options, end: scenario.end() })
+    }
+
+    /// The settings, without the time limit if a step comes after it. The experiment keeps that limit, so it applies
+    /// again once the step is removed.
+    fn settings_for(&self, scenario: &Scenario) -> Vec<(String, String)> {
+        let mut settings = self.settings.clone();
+        if let Some(last) = scenario.steps.last() {
+            let is_exceeded = |limit: f64| last.at.seconds() >= limit;
+            settings.retain(|(name, value)| {
+                name != "time-limit" || !value.parse().is_ok_and(is_exceeded)
+            });
+        }
+        settings
     }
 }
 

@@ -33,7 +33,7 @@ const recoveryOf = ({ trace, names, end }) => [
  */
 const extendedTo = (experiment, run, at) => {
   if (at < run.end) return experiment;
-  const open = withSetting(withSetting(experiment, "time-limit"), "final-read");
+  const open = withSetting(experiment, "final-read");
   const recovery = recoveryOf(run).filter((step) => step.at <= at);
   return withSteps(open, [...open.steps, ...recovery.map((step) => ({ ...step, recovery: true }))]);
 };
