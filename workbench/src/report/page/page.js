@@ -132,6 +132,8 @@ if (document.getElementById("history-data")) {
   form.addEventListener("submit", (event) => event.preventDefault());
   // The fields are emptied after the event.
   form.addEventListener("reset", () => setTimeout(filter));
+  // After Back, the browser restores the fields without an event.
+  window.addEventListener("pageshow", ({ persisted }) => persisted || setTimeout(filter));
   pager.addEventListener("click", (event) => {
     const to = event.target.dataset.page;
     if (!to) return;
