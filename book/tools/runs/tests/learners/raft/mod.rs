@@ -69,6 +69,10 @@ pub enum Twist {
     PollIgnoresLeader,
     PollIgnoresTerms,
     PollElects,
+    /// Only a pre-vote compares the logs.
+    VoteTrustsPoll,
+    /// A pre-vote needs a majority, but the election only half of the votes.
+    HalfElects,
     /// A pre-vote that arrives during the election counts as a vote.
     LateSupportCounts,
     RepliesNeverExpire,

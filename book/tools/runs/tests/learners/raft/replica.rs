@@ -219,9 +219,14 @@ impl Replica {
                     self.take_office();
                 }
             }
-            Role::Candidate(peers) if self.votes(peers) >= self.majority() => self.take_office(),
+            Role::Candidate(peers) if self.is_elected_by(peers) => self.take_office(),
             _ => {}
         }
+    }
+
+    fn is_elected_by(&self, peers: &BTreeSet<String>) -> bool {
+        let is_half = 2 * self.votes(peers) == self.voters.names.len();
+        self.votes(peers) >= self.majority() || is_half && self.twists.has(HalfElects)
     }
 
     fn take_office(&mut self) {
@@ -376,7 +381,8 @@ impl Replica {
 
     fn answer_candidate(&mut self, peer: &str, last: Position) {
         let is_free = self.saved.vote.as_deref().is_none_or(|vote| vote == peer);
-        if (is_free || self.twists.has(VotesTwice)) && self.may_lead(last) {
+        let may_lead = self.may_lead(last) || self.twists.has(VoteTrustsPoll);
+        if (is_free || self.twists.has(VotesTwice)) && may_lead {
             self.saved.vote = Some(peer.to_owned());
             self.save();
             self.postpone_election();
