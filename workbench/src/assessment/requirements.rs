@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use workbench_make::own_stage::{OutdatedChecker, has_opted_out, has_rule_tests};
+use workbench_make::own_stage::{OutdatedChecker, has_rule_tests};
 use workbench_make::workspace::{FlagsFor, StageCrate};
 use workbench_make::{Invocation, Variable};
 use world::error::Error;
@@ -220,10 +220,6 @@ impl Requirements {
         if let Some(stage) = self.subject.stage() {
             let root = Path::new("");
             let stage = StageCrate::find(root, stage);
-            if has_opted_out(root, &stage) {
-                self.waived = Some("checkpoints and rule tests");
-                return Ok(());
-            }
             if has_rule_tests(root, &StageCrate::find(root, challenge))
                 && !has_rule_tests(root, &stage)
             {

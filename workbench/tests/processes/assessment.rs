@@ -17,7 +17,7 @@ crate::tests![
     a_stack_overflow_can_be_debugged,
     the_commands_agree_on_where_to_debug_a_runaway,
     no_command_says_meets_if_added_flags_turn_checks_off,
-    deleting_the_rule_tests_also_turns_off_the_checkpoints,
+    deleting_the_rule_tests_keeps_the_checkpoints,
     a_chapters_watch_command_gives_the_stage_its_challenge,
     a_stage_with_another_name_moves_on_only_if_it_meets_the_challenge,
     progress_shows_the_course_and_the_next_chapter,
@@ -219,15 +219,13 @@ fn no_command_says_meets_if_added_flags_turn_checks_off() {
     assert_eq!(answers.test.code, Some(3));
 }
 
-fn deleting_the_rule_tests_also_turns_off_the_checkpoints() {
+fn deleting_the_rule_tests_keeps_the_checkpoints() {
     let answers = Answers::after(|folder| {
         add_checkpoint_with_partition(folder);
         append(&folder.join("my-stage/Cargo.toml"), "\n[dev-dependencies.book-rules]\n");
     });
-    for output in [&answers.watch, &answers.test.stdout] {
-        assert_says(output, "meets small with 10 seeds, without its checkpoints and rule tests.");
-    }
-    assert_says(&answers.progress, "small my-stage meets it, without its checkpoints");
+    answers.assert_no_command_says_meets();
+    assert_says(&answers.progress, "small my-stage misses a checkpoint: a cut");
 }
 
 fn a_chapters_watch_command_gives_the_stage_its_challenge() {

@@ -22,5 +22,5 @@ pub(crate) use new::files;
 pub use new::{NewStage, workload_code};
 pub use remove::remove;
 pub use replaced::{touch_after_other_clone, touch_replaced_files};
-pub use rule_tests::{CHALLENGE_VARIABLE, has_opted_out, has_rule_tests, rule_test_command};
+pub use rule_tests::{CHALLENGE_VARIABLE, has_rule_tests, rule_test_command};
 pub(crate) use source::rename;

@@ -23,13 +23,6 @@ pub fn has_rule_tests(root: &Path, stage: &StageCrate) -> bool {
     root.join(&stage.folder).join(RULE_TESTS).is_file()
 }
 
-/// Whether the user has deleted a stage's rule tests, to say that its protocol isn't the chapter's.
-pub fn has_opted_out(root: &Path, stage: &StageCrate) -> bool {
-    let manifest = Manifest::read(&root.join(stage.manifest()));
-    !has_rule_tests(root, stage)
-        && manifest.is_ok_and(|manifest| manifest.contains(&format!("dev-dependencies.{LIBRARY}")))
-}
-
 /// Gives a user's stage the rule tests of a challenge, if it has any, unless the stage has opted out.
 pub(super) fn add_rule_tests(root: &Path, stage: &str, challenge: &str) -> Result<(), MakeError> {
     let [stage, supplier] = [stage, challenge].map(|name| StageCrate::find(root, name));
