@@ -9,11 +9,13 @@ pub enum Outcome {
     Passed,
     /// The server broke the rule. The text lists the steps, and says what went wrong.
     Broken(String),
-    /// The server has a bug, but not the one that the test looks for: it panicked or ran away, or claims conflict
-    /// unexpectedly. The text lists the steps, and says what went wrong.
+    /// The server has a bug, but not the one that the test looks for: it panicked, ran away or fell silent, or claims
+    /// conflict unexpectedly. The text lists the steps, and says what went wrong.
     OtherBug(String),
     /// The test didn't reach its situation, so it says nothing about the rule. The text gives the reason.
     NotTested(String),
+    /// Like `NotTested`, but a random timeout was too long, so another seed may reach the situation.
+    Unlucky(String),
 }
 
 impl Outcome {
@@ -42,7 +44,8 @@ pub fn require(holds: bool, otherwise: &str) {
     }
 }
 
-/// Asserts what the test needs to reach its situation. If that doesn't hold, the rule is not tested.
+/// Asserts what the test needs to reach its situation, although no chapter demands it. If that doesn't hold, the rule is
+/// not tested, so `otherwise` should say what to change.
 pub fn assume(holds: bool, otherwise: &str) {
     if !holds {
         stop(Outcome::NotTested(otherwise.to_owned()));

@@ -13,6 +13,8 @@ use crate::story::Story;
 
 /// Whether a test reaches its situation can depend on the nodes' random timeouts, so each test runs with several seeds.
 const SEEDS: u64 = 3;
+/// A test that needs one of the shorter timeouts gets further seeds until it has one.
+const MAX_SEEDS: u64 = 20;
 
 /// A rule of a chapter, with its test.
 pub struct Rule {
@@ -38,16 +40,21 @@ impl Rule {
     /// Tests the rule. It passes if some seed reaches the situation, and no seed breaks the rule.
     pub fn test(&self, subject: &Subject) -> Outcome {
         let mut outcome = self.test_with_seed(subject, 1);
-        for seed in 2..=SEEDS {
-            if outcome.has_failed() {
+        for seed in 2..=MAX_SEEDS {
+            let is_unlucky = matches!(outcome, Outcome::Unlucky(_));
+            if outcome.has_failed() || (seed > SEEDS && !is_unlucky) {
                 break;
             }
             match self.test_with_seed(subject, seed) {
                 Outcome::NotTested(_) => {}
-                judged => outcome = judged,
+                Outcome::Unlucky(_) if outcome == Outcome::Passed => {}
+                better => outcome = better,
             }
         }
-        outcome
+        match outcome {
+            Outcome::Unlucky(why) => Outcome::NotTested(why),
+            outcome => outcome,
+        }
     }
 
     /// The test's name as a sentence.

@@ -34,7 +34,8 @@ pub fn start_with_forwarding(cluster: &mut Cluster) {
     cluster.start_with_leader(3);
     cluster.summarise("n1 forwards a transaction, which succeeds.", |cluster| {
         let request = cluster.submit("n1", 1);
-        assume(cluster.succeeds_without_faults(request), "n1 doesn't forward transactions.");
+        let why = "n1 doesn't serve its client. Let a follower forward transactions to its leader.";
+        assume(cluster.succeeds_without_faults(request), why);
         cluster.replicate("n0", &["n1", "n2"]);
     });
 }

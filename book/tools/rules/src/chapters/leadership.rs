@@ -2,7 +2,7 @@
 
 use common::Message;
 
-use crate::cluster::{Cluster, Topic};
+use crate::cluster::{Cluster, FOLLOW_THE_CHAPTER, Topic};
 use crate::outcome::{assume, require};
 use crate::rule::{Rule, rules};
 
@@ -50,9 +50,11 @@ fn a_leader_that_steps_down_elects_no_rival_in_its_term(cluster: &mut Cluster) {
     ask_the_former_leader(cluster, &vote_request);
 
     // Only a node that has stepped down can be elected again.
-    assume(cluster.can_win("n0", &["n1"]), "n0 doesn't step down when it is cut off.");
+    let why = "n0 doesn't step down when it is cut off. Add CheckQuorum.";
+    assume(cluster.can_win("n0", &["n1"]), why);
     let has_same_term = cluster.without_disks(restart_the_leader).has_failed();
-    assume(has_same_term, "n2 doesn't become a candidate in n0's term.");
+    let why = format!("n2 doesn't become a candidate in n0's term. {FOLLOW_THE_CHAPTER}");
+    assume(has_same_term, &why);
 }
 
 /// Pre-vote hides an unsaved vote, unless the rival has already passed its pre-vote.

@@ -1,7 +1,7 @@
 //! Raft: membership change.
 
 use crate::cluster::Cluster;
-use crate::outcome::{assume, require};
+use crate::outcome::require;
 use crate::rule::{Rule, rules};
 
 pub const RULES: &[Rule] = rules![
@@ -13,8 +13,8 @@ pub const RULES: &[Rule] = rules![
 fn a_new_leader_commits_inherited_entries_without_a_client(cluster: &mut Cluster) {
     cluster.start_with_leader(3);
     cluster.commit("n0", &["n1", "n2"]);
+    cluster.assume_claims_of_entries();
     let applied = cluster.applied_entries();
-    assume(applied > 0, "No node claims \"term of entry N\".");
     cluster.submit_for("n0", "n1");
     cluster.relay("n0", "n1");
     cluster.elect("n1", &["n2"]);

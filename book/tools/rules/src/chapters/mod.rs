@@ -1,4 +1,5 @@
-//! The tests of each chapter. In a test, `require` states the rule, and `assume` states what the test needs to get there.
+//! The tests of each chapter. In a test, `require` states the rule, and `expect` states what other rules demand on the
+//! way. `assume` states what the test needs beyond that.
 
 mod dedup;
 mod election;

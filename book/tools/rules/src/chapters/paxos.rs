@@ -26,7 +26,7 @@ fn restart_after_a_promise(cluster: &mut Cluster) {
     cluster.deliver(&old_accept);
     cluster.relay("n2", "n0");
     cluster.exchange("n1", &["n2"]);
-    assume(cluster.has_succeeded(second), "n1's cas doesn't succeed.");
+    assume_success(cluster, second, "n1's cas");
     require(!cluster.has_succeeded(first), "Both cas operations succeed, but only one can find 0.");
 }
 
@@ -37,11 +37,11 @@ fn accepting_a_ballot_also_promises_it(cluster: &mut Cluster) {
     cluster.lose("n1", "n2");
     cluster.round_trip("n1", "n0");
     cluster.round_trip("n1", "n2");
-    assume(cluster.has_succeeded(cas), "n1's cas doesn't succeed.");
+    assume_success(cluster, cas, "n1's cas");
     cluster.deliver(&old_accept);
     let read = cluster.request("n0", json!({"type": "read", "key": 0}));
     cluster.exchange("n0", &["n2"]);
-    assume(cluster.has_succeeded(read), "n0's read doesn't succeed.");
+    assume_success(cluster, read, "n0's read");
     let is_current = cluster.result(read).is_some_and(|reply| reply["value"] == 2);
     require(is_current, "The cas from 1 to 2 has succeeded, but the read doesn't return 2.");
 }
@@ -51,7 +51,7 @@ fn interrupt_a_cas(cluster: &mut Cluster) -> (RequestId, Vec<Message>) {
     cluster.start(3);
     let write = cluster.request("n1", json!({"type": "write", "key": 0, "value": 0}));
     cluster.exchange("n1", &["n0", "n2"]);
-    assume(cluster.has_succeeded(write), "A write doesn't succeed while the clocks are stopped.");
+    assume_success(cluster, write, "A write");
     // If n0 counts its own ballots, this read lets it catch up with n1's.
     cluster.request("n0", json!({"type": "read", "key": 0}));
     cluster.exchange("n0", &["n1", "n2"]);
@@ -61,4 +61,12 @@ fn interrupt_a_cas(cluster: &mut Cluster) -> (RequestId, Vec<Message>) {
     cluster.round_trip("n0", "n1");
     cluster.lose("n0", "n1");
     (cas, cluster.delay("n0", "n2"))
+}
+
+fn assume_success(cluster: &Cluster, request: RequestId, name: &str) {
+    let why = format!(
+        "{name} doesn't succeed while the clocks are stopped. Let each node propose at once, ask all peers in each \
+         phase, and continue as soon as a majority has answered."
+    );
+    assume(cluster.has_succeeded(request), &why);
 }

@@ -70,6 +70,10 @@ impl Claims {
         stop(Outcome::OtherBug(conflict));
     }
 
+    pub fn names_a_leader(&self) -> bool {
+        self.about(Topic::Leaders).next().is_some()
+    }
+
     /// How many elections a node has won.
     pub fn wins(&self, node: &str) -> usize {
         self.about(Topic::Leaders).filter(|claim| claim.value == node).count()

@@ -138,6 +138,22 @@ fn a_test_that_cannot_reach_its_situation_does_not_pass() {
     assert!(matches!(outcome, Outcome::NotTested(_)), "{outcome:?}");
 }
 
+/// This Raft answers with ordinary messages, which no RPC's timeout discards.
+#[test]
+fn a_late_answer_is_tested_despite_long_election_timeouts() {
+    let rules = rules_of("raft-replication");
+    let rule = rules.iter().find(|rule| rule.name == "a_rejection_does_not_count").unwrap();
+    assert_eq!(rule.test(&raft(&[Timers(100, 1_000)])), Outcome::Passed);
+}
+
+#[test]
+fn a_leader_without_heartbeats_fails_the_tests_that_need_them() {
+    let rules = rules_of("raft-log");
+    let rule = rules.iter().find(|rule| rule.name == FIGURE_8).expect(FIGURE_8);
+    let outcome = rule.test(&raft(&[NoHeartbeats]));
+    assert!(matches!(outcome, Outcome::OtherBug(_)), "{outcome:?}");
+}
+
 #[test]
 fn a_timer_that_is_never_reset_is_not_blamed_on_rare_heartbeats() {
     let rules = rules_of("raft-election");
@@ -186,18 +202,22 @@ fn a_conflict_is_blamed_only_on_the_rule_whose_test_expects_it() {
 
 #[test]
 #[ignore = "slow: for whoever changes a rule test"]
-fn no_correct_design_breaks_a_rule_with_any_timeout() {
+fn correct_designs_pass_every_rule_with_any_timeout() {
+    // This Raft doesn't limit its batches, and one design doesn't forward.
+    let has_known_obstacle =
+        |why: &str| why.contains("Limit a batch") || why.contains("Let a follower forward");
     let mut blamed = String::new();
     for (challenge, design) in DESIGNS {
         for timers in [Timers(50, 150), Timers(100, 400), Timers(200, 1_000), Timers(500, 2_000)] {
             let twists = [&[timers], design].concat();
             for rule in rules_of(challenge) {
                 match rule.test(&raft(&twists)) {
-                    Outcome::Broken(story) | Outcome::OtherBug(story) => {
-                        blamed += &format!("{twists:?}: {rule}\n{story}\n")
-                    }
-                    Outcome::NotTested(why) => eprintln!("{twists:?}: not tested: {rule}. {why}"),
-                    _ => {}
+                    Outcome::Passed => {}
+                    Outcome::NotTested(why) if has_known_obstacle(&why) => {}
+                    Outcome::Broken(text)
+                    | Outcome::OtherBug(text)
+                    | Outcome::NotTested(text)
+                    | Outcome::Unlucky(text) => blamed += &format!("{twists:?}: {rule}\n{text}\n"),
                 }
             }
         }
