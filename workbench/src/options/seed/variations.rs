@@ -6,6 +6,7 @@
 //! - A run is never longer than its challenge.
 //! - A run has more operations than its challenge only if operations cause no messages between nodes.
 //! - If the nodes have a limited capacity, the load stays that of the challenge.
+//! - If only a fraction of the operations must succeed, that fraction doesn't apply at a higher rate than the challenge's.
 //! - Added latency ends before the recovery phase, so that a slow node can catch up.
 //! - Limits on messages, bytes, hot keys and latency apply only to seeds that run the challenge unchanged.
 //!
@@ -108,6 +109,9 @@ fn resize(options: &mut Options, seconds: f64, operations: f64) {
     }
     let rate = (operations / options.time_limit.as_secs_f64()).floor();
     if options.may_draw(Flag::Rate) && rate > 0.0 {
+        if rate > options.rate && options.may_draw(Flag::Availability) {
+            options.availability.take_if(|required| *required != Availability::Total);
+        }
         options.rate = rate;
     }
 }

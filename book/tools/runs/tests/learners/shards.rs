@@ -25,6 +25,7 @@ pub fn add(table: &mut Table) {
     for challenge in ["shard-routing", "shard-handover", "shard-dedup"] {
         table.challenge(challenge);
         table.right("the new owner pulls the shard", node(&[]));
+        table.right("the old owner rejects requests until the pull", node(&[AwaitsPull]));
         table.wrong("acknowledges a move, and keeps the shard", node(&[IgnoresMoves]));
         table.large("the owner forwards to the first owner", node(&[LeavesDataAtHome]));
         table.large("copies every append to all nodes", node(&[CopiesEverything]));
@@ -62,12 +63,15 @@ enum Twist {
     ClockEpochs,
     SavesTwice,
     RejectsDuplicates,
+    AwaitsPull,
 }
 
 struct Puller {
     node: Node,
     twists: Twists<Twist>,
     shards: Arc<Mutex<Vec<Shard>>>,
+    /// The index and the epoch of each shard whose offer hasn't been acknowledged yet.
+    offered: Arc<Mutex<BTreeSet<(usize, u64)>>>,
 }
 
 /// The data stays after a move, until the shard returns and replaces it.
@@ -112,7 +116,8 @@ impl Handler for Puller {
         let initial =
             owners.map(|owner| Shard { epoch: 0, owner, lists: lists(), applied: applied() });
         let shards = node.disk().load().unwrap().unwrap_or_else(|| initial.collect());
-        Puller { node, twists: Twists::of_this_node(), shards: Arc::new(Mutex::new(shards)) }
+        let shards = Arc::new(Mutex::new(shards));
+        Puller { node, twists: Twists::of_this_node(), shards, offered: Arc::default() }
     }
 
     fn start(self: Arc<Self>) {
@@ -130,6 +135,10 @@ impl Handler for Puller {
             Request::Execute { request } => return self.execute(*request),
             Request::Copy { .. } => return Ok(Response::Done),
         };
+        let epoch = self.shards.lock()[index].epoch;
+        if self.twists.has(AwaitsPull) && self.offered.lock().contains(&(index, epoch)) {
+            return Err(Error::new(ErrorCode::TemporarilyUnavailable, "the shard is moving"));
+        }
         let owner = self.shards.lock()[index].owner.clone();
         if owner != self.node.id() && !self.twists.has(NeverRedirects) {
             return Ok(Response::Redirect { owner });
@@ -197,7 +206,12 @@ impl Puller {
         let (node, owner, shards) = (self.node.clone(), owner.clone(), self.shards.clone());
         if !self.twists.has(TakesBack) {
             let attempts = if self.twists.has(GivesUp) { FEW_ATTEMPTS } else { usize::MAX };
-            return self.node.spawn(deliver(node, owner, offer, attempts));
+            let (offered, this_offer) = (self.offered.clone(), (index, *epoch));
+            offered.lock().insert(this_offer);
+            return self.node.spawn(async move {
+                deliver(node, owner, offer, attempts).await;
+                offered.lock().remove(&this_offer);
+            });
         }
         self.node.spawn(async move {
             for _ in 0..FEW_ATTEMPTS {
@@ -230,6 +244,17 @@ impl Puller {
 fn challenge(name: &str, more: &str) -> Options {
     book_runs::workloads::define_all();
     format!("{} --draw {more}", Stage::named(name).flags).parse().unwrap()
+}
+
+/// In the short runs, moves arrive faster than a pull completes.
+#[test]
+fn a_pulled_handover_meets_routing_despite_bursts_of_moves() {
+    let server = twisted::<Puller, Twist>(&[AwaitsPull]);
+    assert_eq!(super::sweep(&server, &challenge("shard-routing", ""), super::WATCHED), Ok(()));
+
+    let fixed = challenge("shard-routing", "--availability 0.95");
+    let why = super::sweep(&server, &fixed, super::WATCHED).unwrap_err();
+    assert!(why.ends_with("failures"), "{why}");
 }
 
 /// In this seed, faults make every move fail.
