@@ -3,15 +3,16 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
+use common::{Error, ErrorCode, Handler, Mutex, Node, Output, Result};
 use known_bad::transactions::one_node::{OneNode, Serial};
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 use serde_json::{Value as Json, json};
 use workbench::lab::{Experiment, LabRun};
 use workbench::options::Options;
 use workbench::shrink::{Effort, shrink, story};
-use workbench::simulation::JudgedRun;
+use workbench::simulation::{JudgedRun, judge_run};
 use workbench::sweep::judge_seed;
 use world::checker::Verdict;
 use world::plan::scenario::ScenarioFile;
@@ -225,6 +226,30 @@ fn a_change_that_is_never_acknowledged_is_a_finding_with_the_replies() {
     assert_eq!(findings(&run), ["stalled-reconfiguration"]);
     assert!(run.info.outages.is_empty());
     insta::assert_snapshot!(explanation(&run));
+}
+
+#[test]
+fn a_malformed_reply_to_a_change_fails_the_run_although_another_node_acknowledges() {
+    let server = Program::of::<Reconfigured<true>>().altered(|output| match output {
+        Output::Message(mut reply)
+            if reply.src == "n0" && reply.body.get().contains("reconfigure") =>
+        {
+            let body = reply.body.get().replace("reconfigure_ok", "add_ok");
+            reply.body = RawValue::from_string(body).unwrap();
+            Output::Message(reply)
+        }
+        other => other,
+    });
+    let scenario = "workload = 'g-set'\nnode-count = 2\nsteps = [
+        { at = 0, node = 'n0', op = 'add' }, { at = 1, reconfigure = 'n1', node = 'n0' }]";
+    let options = Options::of_scenario(ScenarioFile::new("file", scenario)).unwrap();
+    let run = judge_run(server, &options, 1).unwrap();
+    assert_eq!(run.results.verdict, Verdict::Invalid);
+    assert_eq!(findings(&run), ["malformed-replies"]);
+    let events: Vec<String> =
+        changes(&run.recording.history).into_iter().map(|(_, words)| words).collect();
+    assert!(events[2].starts_with("the reply of n0 to reconfigure is malformed"), "{events:?}");
+    assert!(events[3].starts_with("n1 acknowledges change 1"), "{events:?}");
 }
 
 #[test]

@@ -31,6 +31,9 @@ pub fn lines(MessageWindow { info, messages, .. }: &MessageWindow, history: &His
             let reply = acknowledgement_at(messages, time);
             Line::notable(time, Rank::Message(reply.map_or(u64::MAX, |reply| reply.id)), text)
         }
+        MembershipEvent::MalformedReply { .. } => {
+            Line::notable(time, Rank::Message(u64::MAX), text)
+        }
         _ => Line::notable(time, Rank::Fault, text),
     };
     events.into_iter().zip(membership::changes(history)).map(line).collect()

@@ -308,9 +308,7 @@ fn a_wrong_reply_to_any_one_kind_of_request_fails_every_challenge() {
     for (name, _, server) in challenges() {
         let (observed, seen) = sabotaged(&server, None);
         judge_seed(&observed, &sweep_options(&name), 1);
-        let mut kinds = seen.lock().kinds.clone();
-        // The operator asks until some node acknowledges, and its chapter accepts any other outcome.
-        kinds.remove("reconfigure");
+        let kinds = seen.lock().kinds.clone();
         for kind in kinds {
             unnoticed += &unnoticed_wrong_replies(&name, &server, Some(kind));
         }

@@ -85,6 +85,9 @@ pub enum MembershipEvent {
     Requested { version: u64, members: Vec<String> },
     /// `node` acknowledges the latest request.
     Acknowledged { version: u64, node: String, removed: Vec<String> },
+    /// `node` answers the latest request with neither an acknowledgement nor an error. The other fields are those of
+    /// [`Failure::Malformed`](super::history::Failure::Malformed).
+    MalformedReply { node: String, text: String, kind: String, body: String },
     /// The latest request is still unacknowledged, although the faults have ended. `since` is the time when they ended.
     /// The workbench kept retrying after that time. `outcomes` holds the number of retries that ended in each way.
     Stalled { since: Time, outcomes: BTreeMap<String, u64> },

@@ -98,6 +98,9 @@ pub fn changes(history: &History) -> Vec<(Time, String)> {
             MembershipEvent::Acknowledged { version, node, removed } => {
                 format!("{node} acknowledges change {version}, which removes {}", list(&removed))
             }
+            MembershipEvent::MalformedReply { node, text, .. } => {
+                format!("the reply of {node} to {RECONFIGURE} is malformed: {text}")
+            }
             MembershipEvent::Stalled { .. } => return None,
         };
         Some((time, words))

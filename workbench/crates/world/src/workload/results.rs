@@ -32,6 +32,7 @@ use crate::record::hottest_key::HottestKey;
 use crate::record::invalid_output::InvalidOutput;
 use crate::record::journal::TrafficByKind;
 use crate::record::liveness::liveness_start;
+use crate::record::membership::RECONFIGURE;
 use crate::record::outages::outages;
 use crate::record::serving_probes::{
     has_judged_probes, journal_length_before_probes, without_probes,
@@ -597,7 +598,9 @@ impl Results {
     pub fn findings(&self) -> Vec<Finding> {
         let never_ok = self.stats.verdict != Verdict::Valid;
         let missed = self.targets.iter().any(|target| target.verdict() != Verdict::Valid);
-        let malformed: usize = self.exceptions.iter().map(|exception| exception.count).sum();
+        // A reconfiguration is not an operation, so its replies are not among the failures.
+        let of_operations = self.exceptions.iter().filter(|exception| exception.f != RECONFIGURE);
+        let malformed: usize = of_operations.map(|exception| exception.count).sum();
         let failures = self.stats.unexcused_failures();
         let is_cause = |exception: &Exception| self.stats.never_ok.contains(&exception.f);
         let is_malformed_first = self.exceptions.iter().any(is_cause);
@@ -606,7 +609,7 @@ impl Results {
             (Finding::MISSED_TARGETS, missed),
             (Finding::NEVER_OK, never_ok),
             (Finding::FAILURES, failures > malformed),
-            (Finding::MALFORMED_REPLIES, malformed > 0 && !is_malformed_first),
+            (Finding::MALFORMED_REPLIES, !self.exceptions.is_empty() && !is_malformed_first),
             (Finding::INVALID_OUTPUT, !self.invalid_output.is_empty()),
             (Finding::UNEXPECTED_REPLIES, !self.unexpected_replies.is_empty()),
         ];

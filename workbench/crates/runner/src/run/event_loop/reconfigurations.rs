@@ -156,9 +156,14 @@ impl EventLoop<'_> {
         let mut attempts = change.into_iter().flat_map(|change| &mut change.attempts);
         let Some(attempt) = attempts.rfind(|attempt| attempt.client == client) else { return };
         let node = attempt.node;
-        match acknowledgement("reconfigure_ok", reply, written) {
-            Ok(()) => self.complete_change(node),
-            Err(failure) => attempt.outcome = failure,
+        let Err(failure) = acknowledgement("reconfigure_ok", reply, written) else {
+            return self.complete_change(node);
+        };
+        attempt.outcome = failure.clone();
+        if let Failure::Malformed { text, kind, body } = failure {
+            let (node, now) = (self.settings.nodes[node].to_owned(), self.now());
+            let event = MembershipEvent::MalformedReply { node, text, kind, body };
+            self.history.record(now, InjectedFault::Membership(event));
         }
     }
 
