@@ -12,9 +12,10 @@ fn a_correct_server_meets_a_challenge_by_name() {
 }
 
 #[test]
-#[should_panic(expected = "To see why: cargo run --example simulate-mine -- test -w broadcast ")]
+#[should_panic(expected = "To see why: cargo run --example simulate-mine -- test --draw -w ")]
 fn a_failing_seed_comes_with_its_command() {
-    Stage::with_challenge("mine", "broadcast-3c").assert_meets_challenge::<broadcast_3b::Server>();
+    let flags = "-w broadcast --node-count 5 --time-limit 20 --nemesis partition";
+    Stage::with_flags("mine", flags).assert_meets_challenge::<broadcast_3b::Server>();
 }
 
 #[test]

@@ -21,8 +21,8 @@ use super::registers::Twist::{Abd, HalfSuffices, IgnoresOwnPromise, Paxos};
 use super::saboteurs::{Act, Saboteur, When, sabotaged};
 use super::transactions::retries_every_few_seconds;
 use super::{
-    Is, Solution, backup, broadcast, commit, consensus, counter, electives, logs, races, raft,
-    registers, shards, solutions, store, sweep,
+    Is, Solution, backup, broadcast, causal, commit, consensus, counter, electives, logs, races,
+    raft, registers, shards, solutions, store, sweep,
 };
 
 pub fn checkpoints(challenge: &str) -> Vec<Checkpoint> {
@@ -43,7 +43,9 @@ pub fn starting_server(challenge: &str) -> Program {
         "kafka-5b" | "kafka-5c" => named("kafka-5a"),
         "txn-6b" | "txn-6c" => retries_every_few_seconds(),
         "causal-broadcast" => named("broadcast-3c"),
-        "broadcast-overload" => broadcast::with_bounded_queues(),
+        "broadcast-3c" | "broadcast-3d" | "broadcast-3e" | "broadcast-overload" => {
+            broadcast::with_bounded_queues()
+        }
         "broadcast-restart" => broadcast::saving_with_bounded_queues(),
         "counter" => counter::numbers_its_reads(),
         "paxos" => named("quorum"),
@@ -145,6 +147,7 @@ pub fn partial_servers(challenge: &str) -> Vec<Program> {
             raft(&[SingleServerChanges, AcknowledgesWithoutChange]),
             mutations::named("raft-direct-switch"),
             raft(&[SingleServerChanges, EmptyEntryPerTerm, NoForwarding]),
+            raft(&[SingleServerChanges, EmptyEntryPerTerm, CommitsOnlyAfterReplies]),
         ],
         "shard-routing" => shards::partial_servers().into(),
         "two-phase-commit" => commit::partial_servers().into(),
@@ -218,6 +221,22 @@ fn other_correct_designs_pass_the_first_seed_of_every_checkpoint() {
 #[ignore = "slow: for whoever changes a checkpoint"]
 fn other_correct_designs_reach_every_checkpoint() {
     assert_other_designs_pass(SEEDS);
+}
+
+#[test]
+fn the_solutions_of_exercises_reach_the_backlog_of_3c() {
+    for name in ["anti-entropy", "patient", "batches", "tree", "epidemic", "retry-budget"] {
+        for checkpoint in checkpoints("broadcast-3c") {
+            assert_eq!(run(&named(name), &checkpoint, SEEDS), Ok(()), "{name}");
+        }
+    }
+}
+
+#[test]
+fn a_batch_that_omits_a_dependency_misses_the_causal_backlog() {
+    let backlog = checkpoints("causal-broadcast").pop().unwrap();
+    let result = run(&causal::with_limited_batches(), &backlog, SEEDS);
+    assert_eq!(result, Err("seed 1: violation".to_owned()));
 }
 
 /// A chapter that says that a wrong design passes is mistaken if a checkpoint catches it.

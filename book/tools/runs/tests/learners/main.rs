@@ -5,6 +5,7 @@
 
 mod backup;
 mod broadcast;
+mod causal;
 mod checkpoints;
 mod commit;
 mod consensus;
@@ -127,6 +128,7 @@ fn solutions(kinds: &[Is]) -> Vec<Solution> {
         echo::add,
         ids::add,
         broadcast::add,
+        causal::add,
         counter::add,
         logs::add,
         transactions::add,

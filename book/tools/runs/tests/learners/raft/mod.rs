@@ -114,6 +114,7 @@ pub enum Twist {
     NoHeartbeats,
     NeverStepsBack,
     GrantsEveryPoll,
+    CommitsOnlyAfterReplies,
     // Correct variations.
     /// Needs [`EmptyEntryPerTerm`].
     SingleServerChanges,

@@ -89,7 +89,9 @@ impl Replica {
             return;
         }
         // The only voter of a cluster gets no replies that would make it commit.
-        self.commit();
+        if !self.twists.has(CommitsOnlyAfterReplies) {
+            self.commit();
+        }
         let is_committed = self.voters.length <= self.applied;
         if is_committed {
             self.acknowledge_change();
