@@ -263,8 +263,14 @@ fn unnoticed_wrong_replies(name: &str, server: &Program, kind: Option<String>) -
         for act in WRONG_REPLIES {
             let (kind, node) = (kind.clone(), node.clone());
             let saboteur = Saboteur { act, when: When::From(Duration::ZERO), kind, node };
-            if passes_despite(&saboteur, server, &options) {
-                unnoticed += &format!("{name}: {saboteur:?}\n");
+            // Every workload has some reply with a result, but one such as `write_ok` has none to alter.
+            let must_act = matches!(act, Act::EmptyResult) && saboteur.kind.is_none();
+            match effect_of(&saboteur, server, &options) {
+                Effect::Unnoticed => unnoticed += &format!("{name}: {saboteur:?}\n"),
+                Effect::None if must_act && saboteur.node.is_none() => {
+                    unnoticed += &format!("{name}: {saboteur:?} has altered no reply\n");
+                }
+                Effect::None | Effect::Noticed => {}
             }
         }
     }
@@ -275,21 +281,31 @@ fn sweep_options(challenge: &str) -> Options {
     format!("{} --draw", Stage::named(challenge).flags).parse().unwrap()
 }
 
-/// Whether `saboteur` has had an effect, and yet all runs of a sweep are valid.
-fn passes_despite(saboteur: &Saboteur, server: &Program, options: &Options) -> bool {
+/// What a saboteur does to a sweep.
+enum Effect {
+    /// It has found nothing to do in the first seeds.
+    None,
+    /// It has acted, and a run isn't valid.
+    Noticed,
+    /// It has acted, and yet all runs are valid.
+    Unnoticed,
+}
+
+fn effect_of(saboteur: &Saboteur, server: &Program, options: &Options) -> Effect {
+    const SEEDS_TO_ACT: u64 = 3;
     let (program, seen) = sabotaged(server, Some(saboteur.clone()));
     let mut has_acted = false;
     for seed in super::WATCHED {
-        if !judge_seed(&program, options, seed).is_valid() {
-            return false;
-        }
+        let is_valid = judge_seed(&program, options, seed).is_valid();
         has_acted |= seen.lock().has_acted;
-        // A reply such as `write_ok` has no result to alter.
-        if !has_acted && seed == 3 {
-            return false;
+        if has_acted && !is_valid {
+            return Effect::Noticed;
+        }
+        if !has_acted && seed == SEEDS_TO_ACT {
+            return Effect::None;
         }
     }
-    true
+    Effect::Unnoticed
 }
 
 #[test]

@@ -15,6 +15,9 @@ use world::plan::scenario::ScenarioFile;
 use super::checkpoints::{checkpoints, other_designs, partial_servers, starting_server};
 use super::{Is, commit, consensus, electives, races, solutions, sweep};
 
+/// With fewer shrunk runs than this, the test has skipped many of its wrong servers.
+const MIN_SHRUNK: usize = 100;
+
 /// A wrong server and its description.
 type Named = (String, Program);
 
@@ -54,9 +57,6 @@ impl Miss {
 
     /// Shrinks the run as `make watch` does, and describes each server that gets the wrong verdict from the result.
     fn surprises(&self, challenge: &str, server: &Program) -> Vec<String> {
-        if !self.outcome.is_shrinkable_checkpoint() {
-            return vec![];
-        }
         let shrunk =
             shrink(Effort::Full, server, &self.options, self.outcome.seed, |_| true).unwrap();
         let smallest = shrunk.options(&self.options, self.outcome.seed).unwrap();
@@ -89,6 +89,7 @@ impl Miss {
 fn a_shrunk_checkpoint_fails_with_its_server_and_passes_with_correct_ones() {
     book_runs::workloads::define_all();
     let mut report = String::new();
+    let mut shrunk = 0;
     for (challenge, _) in STAGES {
         let checkpoints = checkpoints(challenge);
         if checkpoints.is_empty() {
@@ -96,7 +97,10 @@ fn a_shrunk_checkpoint_fails_with_its_server_and_passes_with_correct_ones() {
         }
         for (name, server) in wrong_servers(challenge) {
             let miss = checkpoints.iter().find_map(|one| Miss::of(&server, one.clone()));
-            let Some(miss) = miss else { continue };
+            let Some(miss) = miss.filter(|miss| miss.outcome.is_shrinkable_checkpoint()) else {
+                continue;
+            };
+            shrunk += 1;
             let surprises = miss.surprises(challenge, &server).join("\n");
             if !surprises.is_empty() {
                 report += &format!("{challenge}, {}, {name}:\n{surprises}\n", miss.checkpoint.name);
@@ -104,4 +108,5 @@ fn a_shrunk_checkpoint_fails_with_its_server_and_passes_with_correct_ones() {
         }
     }
     assert!(report.is_empty(), "{report}");
+    assert!(shrunk >= MIN_SHRUNK, "only {shrunk} missed checkpoints were shrunk");
 }
