@@ -43,7 +43,7 @@ pub struct CheckArguments {
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true, help_heading = HISTORY)]
     initial_value: Option<String>,
 
-    /// Fail on the violations that Knossos and Maelstrom miss. --strict=false gives their verdict [default: true]
+    /// Fail on the violations that Knossos and Maelstrom miss. --strict=false tolerates them [default: true]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true",
         help_heading = HISTORY)]
     strict: Option<bool>,
@@ -110,8 +110,7 @@ impl CheckArguments {
             )));
         }
         let console = Console::without_progress(Terminal::detect());
-        let (results, text) = judge_again(run.unwrap_or(&self.store), &console)?;
-        print(&text)?;
+        let results = judge_again(run.unwrap_or(&self.store), &console, print)?;
         Ok(results.verdict.exit_status())
     }
 
@@ -175,7 +174,7 @@ impl CheckArguments {
 /// The history in `folder`, if Jepsen or another tool has written that folder.
 fn jepsen_history(folder: &Path) -> Option<PathBuf> {
     let is_ours = Store::folder(folder).has("run.json");
-    let names = ["history.edn", "history.edn.gz"];
+    let names = ["history.edn", "history.edn.gz", "jepsen.log"];
     names.into_iter().map(|name| folder.join(name)).find(|file| !is_ours && file.is_file())
 }
 

@@ -1,6 +1,5 @@
 //! `workbench shrink`: finds the smallest failing run of a program whose nodes run as real processes.
 
-use std::mem::replace;
 use std::time::Duration;
 
 use clap::Args;
@@ -80,13 +79,15 @@ impl ProcessShrinkArguments {
         let shrinking = Shrinking::of_processes(&pool, &options, seed, failing, None)?;
         let is_for_watch = updates::are_requested();
         let timeout = if is_for_watch { BRIEF_SEARCH } else { Duration::MAX };
-        let confirmed: Confirmed<ProcessRun> = shrinking.finish_within(timeout, &mut interrupt)?;
+        let mut confirmed: Confirmed<ProcessRun> =
+            shrinking.finish_within(timeout, &mut interrupt)?;
         if is_for_watch {
             let result = ShrinkResult::of(&confirmed.shrunk, Some(confirmed.reliability()));
             print(&Update::Shrunk(result).line())?;
         }
 
         print(&confirmed.describe(start.elapsed().as_secs_f64()))?;
+        confirmed.run.options.shrunk_from = (!confirmed.shrunk.is_whole()).then_some(seed);
         let status = store(confirmed.run, &program, &options, &console);
         update_index(&options.store);
         print_hint(&options.store, &options.prune());
@@ -159,17 +160,14 @@ fn store(
     run.options.reproduce_with.clone_from(&typed.reproduce_with);
     write_scenario(&run.options, run.seed, &store)?;
     run.options.reproduced_by = store.has("scenario.toml").then_some(rerun);
-    let (options, seed) = (run.options.clone(), run.seed);
-    // We need the run's error after `run.store` has consumed the run, but errors can't be cloned. So swap the error for
-    // a stand-in with the same text. `run.store` only uses the text.
-    let error = run.outcome.as_mut().err();
-    let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
-    let run = run.store(&store)?;
-    let story = store_story(&run, &store)?.unwrap_or_default();
-    print(&conclude(&run, &story, &store, console)?)?;
-    let status = error.map_or(Verdict::Invalid.exit_status(), |error| {
-        print_what_is_left(&store, &error, &options, console);
-        no_verdict(&error, seed)
+    run.store(&store)?;
+    let finished = run.borrowed();
+    let story = store_story(&finished, &store)?.unwrap_or_default();
+    conclude(&finished, &story, &store, console, print)?;
+    let (options, seed) = (&run.options, run.seed);
+    let status = run.outcome.as_ref().err().map_or(Verdict::Invalid.exit_status(), |error| {
+        print_what_is_left(&store, error, options, console);
+        no_verdict(error, seed)
     });
     print_stderr(&format!("\nRun it again: {}", options.reproduce(seed)));
     Ok(status)

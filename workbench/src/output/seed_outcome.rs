@@ -9,7 +9,7 @@ use world::network::partition::PartitionShape;
 use world::text::{counted, escape_control};
 use world::time::Time;
 
-use super::labels::{Label, Mark, SeedFailure};
+use super::labels::{Label, RunMark, SeedFailure};
 
 /// How the run of one seed ended: a line of `runs.jsonl`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -37,6 +37,9 @@ pub struct SeedOutcome {
     pub missed: Vec<String>,
     /// The run's findings, and its marks.
     pub findings: Vec<Label>,
+    /// Where in its source a simulated node has panicked, if one has.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub panicked_at: Option<String>,
     /// How many operations were invoked.
     pub operations: usize,
     /// How many operations succeeded.
@@ -104,7 +107,7 @@ impl SeedOutcome {
         self.findings.iter().any(|label| label.name() == finding.name())
     }
 
-    pub(crate) fn has_mark(&self, mark: Mark) -> bool {
+    pub(crate) fn has_mark(&self, mark: RunMark) -> bool {
         self.findings.contains(&Label::Mark(mark))
     }
 
@@ -123,7 +126,7 @@ impl SeedOutcome {
 
     /// The messages per operation, for a sweep's statistics. Minutes of retries for a few operations would distort them.
     pub(crate) fn typical_msgs_per_op(&self) -> Option<f64> {
-        (self.is_measured() && !self.has_mark(Mark::DirectedRace)).then_some(self.msgs_per_op)
+        (self.is_measured() && !self.has_mark(RunMark::DirectedRace)).then_some(self.msgs_per_op)
     }
 
     /// Whether the run is valid.
@@ -152,7 +155,7 @@ impl SeedOutcome {
     }
 
     pub(crate) fn had_nothing_to_judge(&self) -> bool {
-        self.has_mark(Mark::NothingToJudge)
+        self.has_mark(RunMark::NothingToJudge)
     }
 
     /// Whether the run stalled or exceeded a limit on resources. Unlike a storm, such a run is too expensive to repeat.

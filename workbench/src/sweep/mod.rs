@@ -32,7 +32,7 @@ use world::workload::set::{Outcome, ValuesResults};
 
 pub(crate) use self::nodes::Nodes;
 use crate::options::Options;
-use crate::output::labels::{Label, Mark, SeedFailure};
+use crate::output::labels::{Label, RunMark, SeedFailure};
 use crate::output::run_info::RunInfo;
 use crate::output::seed_outcome::PartitionOutcome;
 pub use crate::output::seed_outcome::SeedOutcome;
@@ -117,6 +117,7 @@ impl SeedOutcome {
             failure: FailureKind::of(results).map(SeedFailure::from),
             missed: missed.map(Target::in_words).collect(),
             findings,
+            panicked_at: None,
             operations: results.net.operations,
             ok: results.stats.total.ok,
             values: recording.propagation.values(),
@@ -151,6 +152,13 @@ impl SeedOutcome {
     }
 }
 
+fn panic_location(logged: BTreeSet<LoggedProblem>) -> Option<String> {
+    logged.into_iter().find_map(|problem| match problem {
+        LoggedProblem::Panic(location) if !location.is_empty() => Some(location),
+        _ => None,
+    })
+}
+
 /// A run's findings, plus the marks that tell a sweep how to count the run.
 fn findings_for_sweep(options: &Options, results: &Results) -> Vec<Label> {
     let is_valid = results.verdict == Verdict::Valid;
@@ -160,21 +168,21 @@ fn findings_for_sweep(options: &Options, results: &Results) -> Vec<Label> {
     // A small race doesn't have the challenge's load and faults, so it can't show how often the cluster serves.
     if results.has_few_operations || (options.is_small_race() && is_valid) {
         findings.retain(|finding| *finding != Finding::RARELY_SERVED);
-        marks.push(Mark::FewOperations);
+        marks.push(RunMark::FewOperations);
     }
     if options.is_directed_race() && is_valid {
-        marks.push(Mark::DirectedRace);
+        marks.push(RunMark::DirectedRace);
     }
     if options.scenario.is_some() && findings.contains(&Finding::VACUOUS) {
-        marks.push(Mark::VacuousScenario);
+        marks.push(RunMark::VacuousScenario);
     }
     if options.scenario.is_none() && results.had_nothing_to_judge() {
-        marks.push(Mark::NothingToJudge);
+        marks.push(RunMark::NothingToJudge);
     }
     let has_key_share = results.targets.iter().any(|target| target.name == HOT_KEY);
     let is_untested = is_valid && findings.contains(&Finding::UNTESTED);
     if is_untested && options.checks.max_key_share.is_some() && !has_key_share {
-        marks.push(Mark::UnmeasuredKeyShare);
+        marks.push(RunMark::UnmeasuredKeyShare);
     }
     findings.into_iter().map(Label::from).chain(marks.into_iter().map(Label::Mark)).collect()
 }
@@ -248,7 +256,9 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
     let judged = drawn.plan(seed).and_then(|plan| {
         let settings = drawn.run_settings();
         let judge = move |run| {
-            SeedOutcome::of_simulation(seed, &drawn, run).with_logged(&logged_problems())
+            let logged = logged_problems();
+            let outcome = SeedOutcome::of_simulation(seed, &drawn, run).with_logged(&logged);
+            SeedOutcome { panicked_at: panic_location(logged), ..outcome }
         };
         let outcome =
             simulate(program.clone(), settings, plan, seed, Journal::counting(), None, judge)?;

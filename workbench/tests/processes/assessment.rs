@@ -17,12 +17,13 @@ crate::tests![
     a_stack_overflow_can_be_debugged,
     the_commands_agree_on_where_to_debug_a_runaway,
     no_command_says_meets_if_added_flags_turn_checks_off,
-    deleting_the_rule_tests_also_turns_off_the_checkpoints,
+    deleting_the_rule_tests_keeps_the_checkpoints,
     a_chapters_watch_command_gives_the_stage_its_challenge,
     a_stage_with_another_name_moves_on_only_if_it_meets_the_challenge,
     progress_shows_the_course_and_the_next_chapter,
     progress_omits_the_parts_that_the_reader_has_not_reached,
     progress_reports_a_stage_that_does_not_compile,
+    progress_remembers_a_pass_until_something_changes,
     a_failing_experiment_does_not_undo_a_step,
 ];
 
@@ -219,15 +220,13 @@ fn no_command_says_meets_if_added_flags_turn_checks_off() {
     assert_eq!(answers.test.code, Some(3));
 }
 
-fn deleting_the_rule_tests_also_turns_off_the_checkpoints() {
+fn deleting_the_rule_tests_keeps_the_checkpoints() {
     let answers = Answers::after(|folder| {
         add_checkpoint_with_partition(folder);
         append(&folder.join("my-stage/Cargo.toml"), "\n[dev-dependencies.book-rules]\n");
     });
-    for output in [&answers.watch, &answers.test.stdout] {
-        assert_says(output, "meets small with 10 seeds, without its checkpoints and rule tests.");
-    }
-    assert_says(&answers.progress, "small my-stage meets it, without its checkpoints");
+    answers.assert_no_command_says_meets();
+    assert_says(&answers.progress, "small my-stage misses a checkpoint: a cut");
 }
 
 fn a_chapters_watch_command_gives_the_stage_its_challenge() {
@@ -282,6 +281,25 @@ fn progress_omits_the_parts_that_the_reader_has_not_reached() {
 
 fn progress_reports_a_stage_that_does_not_compile() {
     assert_says(&progress("broken", |_| {}), "small my-stage does not compile");
+}
+
+fn progress_remembers_a_pass_until_something_changes() {
+    // After each edit, the script prints whether `progress` has started the simulation.
+    let script = r#"for edit in : : 'echo >>simulate-my-stage' : 'mkdir my-stage/tests; echo >my-stage/tests/rules.rs' \
+        'echo >>my-stage/tests/rules.rs' 'sed -i.old s/2/3/ workbench/challenges.mk' :
+    do
+        eval "$edit"
+        rm -f commands
+        "$0" "$@" | grep -q 'meets it' || exit 1
+        if [ -e commands ]; then printf 'ran '; else printf 'remembered '; fi
+    done
+    echo; exit"#;
+    let launcher = in_workspace(SERVER, "progress --draw --programs . --seeds 2").after(script);
+    let finished = launcher.with(|command, folder| {
+        add_course(folder);
+        command.current_dir(folder).env("CARGO", folder.join("cargo"))
+    });
+    assert_says(&finished.run().stdout, "ran remembered ran remembered ran ran ran remembered");
 }
 
 fn a_failing_experiment_does_not_undo_a_step() {

@@ -206,16 +206,14 @@ impl Watch {
     pub fn wait_for(&self, kind: &str) -> Json {
         wait_until(kind, || {
             let state = self.state();
-            let is_over = state["doing"].is_null() && state["is_stale"] == false;
-            (is_over && state["kind"] == kind).then_some(state)
+            (state["doing"].is_null() && state["kind"] == kind).then_some(state)
         })
     }
 
     pub fn wait_for_end_of_round(&self) {
         wait_until("the end of the round", || {
             let state = self.state();
-            let is_over = state["doing"].is_null() && state["is_stale"] == false;
-            (is_over && state["kind"].is_string()).then_some(())
+            (state["doing"].is_null() && state["kind"].is_string()).then_some(())
         });
     }
 
@@ -254,7 +252,11 @@ fn every_save_is_built_and_swept_and_shown() {
     );
     assert_eq!(state["text"], Json::Null, "the report says it");
     let invalid = watch.get("/report?1");
-    assert!(invalid.contains("<title>Invalid: broadcast, seed 1</title>"), "{}", &invalid[..500]);
+    assert!(
+        invalid.contains("<title>Invalid: broadcast, shrunk from seed 1</title>"),
+        "{}",
+        &invalid[..500]
+    );
 
     watch.save("broken");
     let state = watch.wait_for("broken");

@@ -34,7 +34,7 @@ use super::sweep::SweepArguments;
 use crate::options::Options;
 use crate::simulation::caveat::compare;
 use crate::simulation::check_server;
-use crate::simulation::distortion::check_distortion;
+use crate::simulation::distortion::{check_distortion, check_shared_pass};
 use crate::simulation::warnings::{clock_hint, not_in_error, real_clock_hint, warnings};
 use crate::store::Store;
 use crate::store::size::print_hint;
@@ -114,22 +114,24 @@ fn test(program: Program, mut options: Options, terminal: Terminal) -> Result<u8
     let hosted = hosted_program(&program, &options, seed)?;
     let ctrl_c = CtrlC::of_process()?;
     let console = Arc::new(Console::without_progress(terminal));
+    let prepared = PreparedRun::new(&options, console.clone());
+    let folder = prepared.folder();
+    let status = Arc::new(StatusLine::plain(&format!("simulating seed {seed}")));
     let simulation = Simulation {
-        prepared: PreparedRun::new(&options, console.clone()),
+        prepared,
         program: hosted,
         logs: if options.log_stderr { Some(console) } else { None },
-        caveats: determinism_check(program.clone(), options.clone()),
+        caveats: determinism_check(program.clone(), options.clone(), status.clone()),
         options: options.clone(),
         ctrl_c,
     };
 
     let nodes = simulation.prepared.nodes().clone();
-    let status = StatusLine::plain(&format!("simulating seed {seed}"));
     let ended = in_virtual_time_with_seed(&nodes, seed, move |watchdog| async move {
         Ok(simulation.run(watchdog).await)
     });
-    drop(status);
-    let ended = ended.unwrap_or_else(|error| RunExit::without_verdict(&error, seed));
+    status.finish();
+    let ended = ended.unwrap_or_else(|error| folder.abandon(&error));
 
     for paragraph in advice(&program, &options, &ended) {
         print_stderr(&format!("\n{}", paragraph.trim_end()));
@@ -156,18 +158,22 @@ fn hosted_program(program: &Program, options: &Options, seed: u64) -> Result<Pro
 }
 
 /// After the run, checks that its verdict can be believed. Then simulates its seed again, and warns if the two journals
-/// differ.
-fn determinism_check(program: Program, options: Options) -> FindCaveats {
+/// differ. That is the last simulation, so it finishes the `status` line.
+fn determinism_check(program: Program, options: Options, status: Arc<StatusLine>) -> FindCaveats {
     Box::new(move |store: &Store, seed, verdict| {
         // Discard the servers' output, which was already printed once.
         let _stdout = OwnStdout::take();
         check_distortion(&program, &options, seed, verdict)?;
+        if verdict == Verdict::Valid {
+            check_shared_pass(&program, &options, seed)?;
+        }
         let compared =
             store.read("journal.jsonl", |journal| Ok(compare(&program, &options, seed, journal)));
         let caveats = match compared {
             Ok(Ok(caveats)) => caveats,
             Ok(Err(_)) | Err(_) => vec![],
         };
+        status.finish();
         Ok(warnings(&program, &caveats))
     })
 }

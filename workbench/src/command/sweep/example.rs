@@ -272,6 +272,11 @@ impl<'a> SweepExample<'a> {
                 let repeats = confirmed.reliability();
                 let Confirmed { shrunk, mut run, .. } = *confirmed;
                 run.options.reproduced_by = self.scenario_command(&shrunk);
+                run.options.shrunk_from = self
+                    .failure
+                    .as_ref()
+                    .map(|failure| failure.seed)
+                    .filter(|_| !shrunk.is_whole());
                 let described = self.store_processes(run).map(|run| Some(shrunk.summarize(&run)));
                 (shrunk, described, Some(repeats))
             }
@@ -344,8 +349,9 @@ impl<'a> SweepExample<'a> {
     fn store_processes(&self, run: ProcessRun) -> Result<FinishedRun<'static>, Error> {
         let store = self.sweep.create_inside(EXAMPLE)?;
         write_scenario(&run.options, run.seed, &store)?;
-        let run = run.store(&store)?;
-        conclude(&run, "", &store, &Console::quiet())?;
+        run.store(&store)?;
+        let run = run.finished();
+        conclude(&run, "", &store, &Console::quiet(), |_| Ok(()))?;
         Ok(run)
     }
 
@@ -391,6 +397,6 @@ fn store_simulation<'a>(
     let journal = KeptJournal::Stored(store);
     write_scenario(options, seed, store)?;
     let run = FinishedRun::new(options, seed, simulated.recording, error.as_ref(), journal);
-    conclude(&run, "", store, &Console::quiet())?;
+    conclude(&run, "", store, &Console::quiet(), |_| Ok(()))?;
     Ok(run)
 }

@@ -4,7 +4,7 @@ mod revealed;
 mod set_up;
 mod volume;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead};
 use std::time::Duration;
 
@@ -21,11 +21,10 @@ use world::record::message::{MessageRef, read_messages};
 use world::record::states::{NodeTrack, Track};
 use world::record::values_in::values_in;
 use world::time::Time;
-use world::workload::Explanation;
 
 use self::revealed::Revealed;
 pub(super) use self::volume::{MAX_BODY_BYTES, Volume};
-use super::violation::{Evidence, FirstViolation, NodeEvent, node_events};
+use super::violation::{Evidence, NodeEvent, node_events};
 use crate::output::run_info::RunInfo;
 use crate::output::whole_run::CONFLICT;
 use crate::run::{FinishedRun, read_states};
@@ -78,6 +77,8 @@ pub struct MessageWindow {
     pub(super) membership: Vec<(Time, MembershipEvent)>,
     /// The evidence for the run's first violation. The replay (the run's animation) highlights it.
     pub(super) evidence: Evidence,
+    /// For each of the violation's operations, by the index of its invocation: the ID of its request, if the window has it.
+    pub(super) marked_requests: BTreeMap<usize, u64>,
     /// What a read at each node would have returned over time. These results come from simulating the run again with
     /// extra reads. Empty if the run was simulated only once.
     pub(crate) held: Vec<(usize, Track)>,
@@ -143,18 +144,6 @@ impl MessageWindow {
         }
     }
 
-    /// Adds the first violation of `explanation`, so that a replay can highlight it.
-    pub(crate) fn with_violation(
-        self,
-        run: &FinishedRun,
-        explanation: &Explanation,
-    ) -> MessageWindow {
-        let FinishedRun { info, history, results, .. } = run;
-        let violation = FirstViolation::of(info, history, results.as_ref(), explanation);
-        let evidence = violation.map(|violation| violation.evidence(info, history));
-        MessageWindow { evidence: evidence.unwrap_or_default(), ..self }
-    }
-
     /// Like [`MessageWindow::of`], but reads only a journal (the record of all messages), so the result has no disks or
     /// node states. Fails if [`read_messages`] fails.
     pub fn read(
@@ -188,6 +177,7 @@ impl MessageWindow {
             conflict: None,
             membership: vec![],
             evidence: Evidence::default(),
+            marked_requests: BTreeMap::new(),
             held: vec![],
             limit,
             volume: Volume::default(),
@@ -259,11 +249,16 @@ impl MessageWindow {
         Window { from, to: self.left_out_from.map_or(to, |sent| sent.min(to)) }
     }
 
+    /// Whether no message was omitted that was sent by the time `at`.
+    pub(super) fn is_whole_until(&self, at: Time) -> bool {
+        self.left_out_from.is_none_or(|sent| sent > at)
+    }
+
     /// Copies a part of this window for a diagram. The copy has no node state.
     /// Returns `None` if some messages of that part could be missing.
     pub(super) fn part(&self, window: Window) -> Option<MessageWindow> {
         let is_inside = self.window.from <= window.from && window.to <= self.window.to;
-        if !is_inside || self.left_out_from.is_some_and(|sent| sent <= window.to) {
+        if !is_inside || !self.is_whole_until(window.to) {
             return None;
         }
         let mut part = MessageWindow::new(self.info.clone(), window, self.limit);

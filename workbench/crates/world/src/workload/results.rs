@@ -25,6 +25,7 @@ use crate::checker::{
     Target, Targets, Unreachable, Verdict, availability, exceptions, net, stats, targets,
 };
 use crate::edn::Edn;
+use crate::error_code::ErrorCode;
 use crate::names::NodeNames;
 use crate::record::classification::{Purpose, operations_for};
 use crate::record::history::History;
@@ -32,6 +33,7 @@ use crate::record::hottest_key::HottestKey;
 use crate::record::invalid_output::InvalidOutput;
 use crate::record::journal::TrafficByKind;
 use crate::record::liveness::liveness_start;
+use crate::record::membership::RECONFIGURE;
 use crate::record::outages::outages;
 use crate::record::serving_probes::{
     has_judged_probes, journal_length_before_probes, without_probes,
@@ -88,6 +90,11 @@ pub trait WorkloadResults: Any + fmt::Debug + Send + Sync {
     /// How many logs the run used, in a workload that has logs.
     fn logs(&self) -> usize {
         0
+    }
+
+    /// Whether this error may be the correct answer to an operation of this kind.
+    fn may_answer_with(&self, _kind: &str, _error: ErrorCode) -> bool {
+        false
     }
 
     /// `:workload` in `results.edn`, with Maelstrom's keys.
@@ -296,7 +303,7 @@ fn check_with(check: impl Fn(AnyWorkload, &Input) -> CheckedWorkload, input: &In
         net,
         exceptions: exceptions::check(history, nodes),
         workload: SharedResults(workload),
-        checks: extra_check.into_iter().chain(checks::of_measurements(history, nodes)).collect(),
+        checks: extra_check.into_iter().chain(checks::optional(input)).collect(),
         targets,
         invalid_output: input.invalid_output.clone(),
         unexpected_replies: input.unexpected_replies.clone(),
@@ -374,17 +381,17 @@ impl Results {
             self.has_few_operations = answers.has_few_operations;
         }
         self.add(answers);
+        let needs_evidence = input.needs_evidence && kind != RunKind::Scenario;
         if self.verdict == Verdict::Valid {
-            self.add(Untested::vacuous(
-                input.history,
-                input.needs_evidence && kind != RunKind::Scenario,
-            ));
+            self.add(Untested::vacuous(input.history, needs_evidence));
+        }
+        if self.verdict == Verdict::Valid && needs_evidence {
+            self.add(Untested::idle(input));
         }
         self
     }
 
     /// Whether the verdict is unknown because the run's faults or requests happened to leave nothing to judge.
-    #[doc(hidden)]
     pub fn had_nothing_to_judge(&self) -> bool {
         let is_vacuous = self.guarantee_findings().contains(&Finding::VACUOUS);
         self.verdict == Verdict::Unknown && (self.stats.verdict == Verdict::Unknown || is_vacuous)
@@ -597,7 +604,9 @@ impl Results {
     pub fn findings(&self) -> Vec<Finding> {
         let never_ok = self.stats.verdict != Verdict::Valid;
         let missed = self.targets.iter().any(|target| target.verdict() != Verdict::Valid);
-        let malformed: usize = self.exceptions.iter().map(|exception| exception.count).sum();
+        // A reconfiguration is not an operation, so its replies are not among the failures.
+        let of_operations = self.exceptions.iter().filter(|exception| exception.f != RECONFIGURE);
+        let malformed: usize = of_operations.map(|exception| exception.count).sum();
         let failures = self.stats.unexcused_failures();
         let is_cause = |exception: &Exception| self.stats.never_ok.contains(&exception.f);
         let is_malformed_first = self.exceptions.iter().any(is_cause);
@@ -606,7 +615,7 @@ impl Results {
             (Finding::MISSED_TARGETS, missed),
             (Finding::NEVER_OK, never_ok),
             (Finding::FAILURES, failures > malformed),
-            (Finding::MALFORMED_REPLIES, malformed > 0 && !is_malformed_first),
+            (Finding::MALFORMED_REPLIES, !self.exceptions.is_empty() && !is_malformed_first),
             (Finding::INVALID_OUTPUT, !self.invalid_output.is_empty()),
             (Finding::UNEXPECTED_REPLIES, !self.unexpected_replies.is_empty()),
         ];

@@ -19,6 +19,7 @@ use crate::record::hottest_key::HottestKey;
 use crate::record::judgement::ObjectionKind;
 use crate::record::liveness::liveness_start;
 use crate::record::measurements::FinalReader;
+use crate::record::queues::Queues;
 use crate::record::serving::{MustServe, ServingRecord};
 use crate::record::serving_probes::{first_probe, has_judged_probes};
 use crate::record::steady_state::{DiskSizes, DiskWrites};
@@ -44,6 +45,19 @@ impl Untested {
         Some(Untested { finding: Finding::UNTESTED, what, is_required: false })
     }
 
+    /// A run of a built-in workload in which no client did anything before the final phase, as with `--rate 0`.
+    pub fn idle(input: &Input) -> Option<Untested> {
+        let mut operations =
+            operations_for(input.history, &[Purpose::Planned, Purpose::LivenessProbe]);
+        if input.workload.is_custom() || operations.next().is_some() {
+            return None;
+        }
+        let what =
+            "the workload, because the main phase had no request. Raise --rate or --time-limit"
+                .into();
+        Some(Untested { finding: Finding::VACUOUS, what, is_required: true })
+    }
+
     /// A *vacuous* pass: the checker of a custom workload says that it had nothing to judge.
     pub fn vacuous(history: &History, is_required: bool) -> Option<Untested> {
         let objection = history.judgement()?.objection.as_ref()?;
@@ -63,10 +77,18 @@ fn required_gap(input: &Input) -> Option<String> {
         !input.workload.is_custom() && (input.strict || input.options.final_reads);
     disks(history)
         .or_else(|| side_channel(input).filter(|_| input.needs_evidence))
+        .or_else(|| recovery(input).filter(|_| must_recover_without_probes(input)))
         .or_else(|| unasked_nodes(history))
         .or_else(|| refused_kinds(input))
         .or_else(|| Downtime::check(history)?.why_undecided())
         .or_else(|| final_state(input).filter(|_| is_final_state_required))
+}
+
+/// With `--capacity`, the cluster must serve at the end, although no probes test that by default.
+fn must_recover_without_probes(Input { history, needs_evidence, .. }: &Input) -> bool {
+    *needs_evidence
+        && history.measured::<Queues>().is_some()
+        && history.measured::<ServingRecord>().is_some()
 }
 
 /// A gap that is only worth a warning.

@@ -45,6 +45,12 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
     /// What a picture of the violation should show.
     fn focus(&self) -> Focus;
 
+    /// The operations that `in_words` cites. A node and a time don't identify an operation, because many can share both.
+    /// If the list is empty, a report shows all operations at the moments in [`Reason::focus`].
+    fn cited(&self) -> Vec<Cited> {
+        vec![]
+    }
+
     /// The nodes that may have caused the violation by being killed or paused. Return an empty list if `in_words`
     /// already describes these outages.
     ///
@@ -59,15 +65,14 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
         vec![]
     }
 
-    /// The start of each outage that `in_words` describes.
-    fn described_outages(&self) -> Vec<Time> {
+    /// The subset of [`Reason::keys`] on which the violation happens.
+    fn deciding_keys(&self) -> Vec<String> {
         vec![]
     }
 
-    /// Whether the last sentence from `in_words` says that no cause was found. That sentence is removed if notes about
-    /// a cause are added later.
-    fn reports_no_cause(&self) -> bool {
-        false
+    /// The start of each outage that `in_words` describes.
+    fn described_outages(&self) -> Vec<Time> {
+        vec![]
     }
 }
 
@@ -90,9 +95,6 @@ impl Explained {
     /// Describes the violation and its causes. `partitions` are the run's network partitions.
     pub fn in_words(&self, partitions: &[PartitionRecord]) -> Paragraph {
         let mut paragraph = self.reason.in_words(partitions);
-        if self.reason.reports_no_cause() && !self.notes.is_empty() {
-            paragraph.lines.pop();
-        }
         paragraph.lines.extend(self.notes.iter().cloned());
         paragraph.at = self.at.unwrap_or(paragraph.at);
         paragraph
@@ -108,6 +110,17 @@ impl<R: Reason> From<R> for Explained {
     fn from(reason: R) -> Explained {
         Explained::new(reason, [])
     }
+}
+
+/// An operation that an explanation cites, identified by the index of its invocation in the history.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Cited {
+    /// An operation that is part of the violation.
+    Operation(usize),
+    /// A `poll` that is cited for the `commit_offsets` request which ends it.
+    Commit(usize),
+    /// A final read that reveals what earlier operations have done.
+    FinalRead(usize),
 }
 
 /// What a picture of a violation shows.

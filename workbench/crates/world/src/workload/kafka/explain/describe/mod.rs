@@ -15,9 +15,9 @@ use super::{Answered, BrokenLog, LogAnswer};
 use crate::json::value::JsonValue;
 use crate::record::history::Value;
 use crate::record::partitions::PartitionRecord;
-use crate::text::{ID, cut, distinct_names, joined};
+use crate::text::{ID, cut, cut_apart, distinct_names, joined};
 use crate::time::Time;
-use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
+use crate::workload::explanation::{Cited, Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::kafka::check::anomaly::noun;
 use crate::workload::kafka::message::{LogMessage, read_offset, read_polled, read_sent};
 
@@ -76,6 +76,10 @@ impl Reason for BrokenLog {
         let answers = self.answers.iter().map(|answer| (answer.node.clone(), answer.at));
         let words = format!("what happened to key {}", cut(&self.key, ID));
         Focus { words, messages: FocusMessages::Answers(answers.collect()) }
+    }
+
+    fn cited(&self) -> Vec<Cited> {
+        self.answers.iter().map(|answer| Cited::Operation(answer.invoked)).collect()
     }
 }
 
@@ -242,7 +246,8 @@ impl Overwrite {
     /// Describes the overwrite in a sentence.
     pub fn in_words(&self) -> String {
         let Overwrite { node, service, key, wrote, at, value, by, by_at } = self;
-        let [key, wrote, value] = [key, wrote, value].map(|value| cut(value, ID));
+        let key = cut(key, ID);
+        let [wrote, value] = cut_apart([wrote, value], ID);
         format!(
             "{node} wrote {wrote} to {key} in {service} at {at}, overwriting the {value} that {by} had written at \
              {by_at}"
