@@ -46,7 +46,10 @@ fn goals_build_the_package_and_show_the_name() {
 #[test]
 fn make_lists_tests_and_diffs_book_stages() {
     let folder = with_counters(Folder::with_makefile());
-    assert_contains(&folder.shell("make").succeeds(), " second-stage counter better-counter\n");
+    assert_contains(
+        &folder.shell("make help").succeeds(),
+        " second-stage counter better-counter\n",
+    );
     folder.simulation("stage-counter");
     folder.shell("make test MODULE=counter").succeeds();
     assert!(folder.called("bin/cargo").expect("a call").contains(" --package stage-counter "));

@@ -28,7 +28,7 @@ use self::generator::{Generator, ScheduledOperation};
 use self::nemesis::Nemesis;
 use self::node_faults::NodeNemesis;
 use self::scenario::Scenario;
-use self::step::{Action, Step, Track};
+use self::step::{Action, FaultTrack, Step};
 use crate::names::NodeNames;
 use crate::network::delays::Delay;
 use crate::network::faults::MessageFaults;
@@ -65,7 +65,7 @@ pub struct Plan {
     final_time: Option<Time>,
     has_kills: bool,
     /// The upcoming steps of each track that has any.
-    faults: BTreeMap<Track, Peekable<Box<dyn Faults>>>,
+    faults: BTreeMap<FaultTrack, Peekable<Box<dyn Faults>>>,
 }
 
 /// Steps in time order: a list from a scenario, or the endless sequence of a nemesis.
@@ -95,7 +95,7 @@ impl Plan {
         let plan = Plan::new(source, workers, seed, Time::ZERO + time_limit);
         match nemesis_interval {
             Some(interval) => {
-                plan.with_track(Track::Partitions, Nemesis::new(nodes, interval, seed))
+                plan.with_track(FaultTrack::Partitions, Nemesis::new(nodes, interval, seed))
             }
             None => plan,
         }
@@ -114,7 +114,7 @@ impl Plan {
         }
     }
 
-    fn with_track(mut self, track: Track, steps: impl Faults + 'static) -> Plan {
+    fn with_track(mut self, track: FaultTrack, steps: impl Faults + 'static) -> Plan {
         let steps: Box<dyn Faults> = Box::new(steps);
         self.faults.insert(track, steps.peekable());
         self
@@ -122,7 +122,7 @@ impl Plan {
 
     /// Adds the faults among `steps`, which must be in time order. They replace any earlier faults on their tracks.
     pub fn with_faults(mut self, steps: &[Step]) -> Plan {
-        let mut tracks: BTreeMap<Track, Vec<Step>> = BTreeMap::new();
+        let mut tracks: BTreeMap<FaultTrack, Vec<Step>> = BTreeMap::new();
         for step in steps {
             let Some(track) = step.kind().track() else { continue };
             tracks.entry(track).or_default().push(step.clone());
@@ -139,12 +139,12 @@ impl Plan {
         if nemesis.is_idle() {
             return self;
         }
-        Plan { has_kills: nemesis.kills(), ..self }.with_track(Track::Outages, nemesis)
+        Plan { has_kills: nemesis.kills(), ..self }.with_track(FaultTrack::Outages, nemesis)
     }
 
     /// Adds the clock faults of `nemesis`.
     pub fn with_clock_faults(self, nemesis: ClockNemesis) -> Plan {
-        self.with_track(Track::Clocks, nemesis)
+        self.with_track(FaultTrack::Clocks, nemesis)
     }
 
     /// Gives each node's wall clock a constant random offset, of up to `max_millis` ahead or behind.
@@ -177,7 +177,7 @@ impl Plan {
 
     /// Whether the plan can change the members.
     pub fn has_reconfigurations(&self) -> bool {
-        self.faults.contains_key(&Track::Reconfigurations)
+        self.faults.contains_key(&FaultTrack::Reconfigurations)
     }
 
     /// The next operation, or `None` if the main phase has no more.
@@ -197,18 +197,18 @@ impl Plan {
     }
 
     /// The tracks that have faults, in order.
-    pub fn tracks(&self) -> Vec<Track> {
+    pub fn tracks(&self) -> Vec<FaultTrack> {
         self.faults.keys().copied().collect()
     }
 
     /// When the next step of `track` is due, or `None` if the main phase has no more.
-    pub fn next_fault_time(&mut self, track: Track) -> Option<Time> {
+    pub fn next_fault_time(&mut self, track: FaultTrack) -> Option<Time> {
         let next = self.faults.get_mut(&track)?.peek()?;
         (next.at < self.end).then_some(next.at)
     }
 
     /// Takes the next step of `track`, if it is due by `time`. A fault that would outlast the main phase is cut short.
-    pub fn take_fault(&mut self, track: Track, time: Time) -> Option<Step> {
+    pub fn take_fault(&mut self, track: FaultTrack, time: Time) -> Option<Step> {
         self.next_fault_time(track).filter(|due| *due <= time)?;
         let mut step = self.faults.get_mut(&track)?.next()?;
         step.cut_short(self.end);
@@ -238,7 +238,7 @@ impl Plan {
 
     /// Whether the main phase can have a partition.
     pub fn has_partitions(&self) -> bool {
-        self.faults.contains_key(&Track::Partitions)
+        self.faults.contains_key(&FaultTrack::Partitions)
     }
 
     /// When the final operations start, if a scenario sets that time.

@@ -120,14 +120,14 @@ impl StepKind {
     }
 
     /// The track on which a plan keeps such steps, or `None` for operations.
-    pub(super) fn track(self) -> Option<Track> {
+    pub(super) fn track(self) -> Option<FaultTrack> {
         match self {
             Self::Operation => None,
-            Self::Partition => Some(Track::Partitions),
-            Self::Kill | Self::Pause => Some(Track::Outages),
-            Self::Clock => Some(Track::Clocks),
-            Self::Hold => Some(Track::Holds),
-            Self::Reconfiguration => Some(Track::Reconfigurations),
+            Self::Partition => Some(FaultTrack::Partitions),
+            Self::Kill | Self::Pause => Some(FaultTrack::Outages),
+            Self::Clock => Some(FaultTrack::Clocks),
+            Self::Hold => Some(FaultTrack::Holds),
+            Self::Reconfiguration => Some(FaultTrack::Reconfigurations),
         }
     }
 }
@@ -138,7 +138,7 @@ impl StepKind {
 /// the order of scheduling. A run starts its tracks in the order of these variants. Reordering or merging them would
 /// therefore change the runs of existing seeds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Track {
+pub enum FaultTrack {
     /// Partitions and heals.
     Partitions,
     /// Kills, starts, pauses and resumes.
@@ -151,7 +151,7 @@ pub enum Track {
     Reconfigurations,
 }
 
-impl Track {
+impl FaultTrack {
     /// Whether all of the track's steps that are due are injected together, and ahead of a simultaneous operation.
     /// Otherwise, each step waits for its turn in the queue of events.
     pub fn is_eager(self) -> bool {

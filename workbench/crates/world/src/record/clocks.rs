@@ -11,7 +11,7 @@ pub const CLOCK: &str = "clock";
 
 /// A change to a node's wall clock.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ClockChange {
+pub struct RecordedClockChange {
     at: Time,
     node: String,
     before: ClockError,
@@ -19,14 +19,14 @@ pub struct ClockChange {
 }
 
 /// The changes in a run, in order.
-pub fn clock_changes(history: &History) -> Vec<ClockChange> {
+pub fn clock_changes(history: &History) -> Vec<RecordedClockChange> {
     let mut errors: IndexMap<&str, (Time, ClockError)> = IndexMap::default();
     let mut changes = vec![];
     for (at, fault) in history.faults() {
         let InjectedFault::Clock { node, offset, drift } = fault else { continue };
         let after = ClockError::in_seconds(*offset, *drift);
         let (since, error) = errors.insert(node, (at, after)).unwrap_or_default();
-        changes.push(ClockChange {
+        changes.push(RecordedClockChange {
             at,
             node: node.clone(),
             before: error.after(at.since(since)),
@@ -36,7 +36,7 @@ pub fn clock_changes(history: &History) -> Vec<ClockChange> {
     changes
 }
 
-impl ClockChange {
+impl RecordedClockChange {
     /// When it happened.
     pub fn at(&self) -> Time {
         self.at
@@ -60,7 +60,7 @@ impl ClockChange {
 
     /// Describes the change: `n1's clock jumps back 0.250 s: now 0.100 s behind`.
     pub fn in_words(&self) -> String {
-        let ClockChange { node, after, .. } = self;
+        let RecordedClockChange { node, after, .. } = self;
         match self.jump_back() {
             Some(seconds) => format!("{node}'s clock jumps back {seconds:.3} s: now {after}"),
             None => format!("{node}'s clock is {after}"),

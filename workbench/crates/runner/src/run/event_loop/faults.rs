@@ -3,7 +3,7 @@
 use world::clock::ClockChange;
 use world::endpoint::Endpoint;
 use world::network::hold::Hold;
-use world::plan::step::{Action, Step, Track};
+use world::plan::step::{Action, FaultTrack, Step};
 use world::record::faults::InjectedFault;
 use world::record::measurements::ClockReads;
 use world::time::Time;
@@ -13,7 +13,7 @@ use crate::system;
 
 impl EventLoop<'_> {
     /// Schedules the next step of `track`.
-    pub(super) fn plan_faults(&mut self, track: Track) {
+    pub(super) fn plan_faults(&mut self, track: FaultTrack) {
         // In a very large cluster, sampling a partition can take seconds, which mustn't count as a stall.
         if let Some(time) = self.watchdog.without_rounds(|| self.plan.next_fault_time(track)) {
             self.queue.add(self.instant(time), Scheduled::Faults(track, time));
@@ -21,7 +21,7 @@ impl EventLoop<'_> {
     }
 
     /// Injects the next step of `track`, if it is planned by `time`. For an eager track, injects all such steps.
-    pub fn inject_faults(&mut self, track: Track, time: Time) {
+    pub fn inject_faults(&mut self, track: FaultTrack, time: Time) {
         while let Some(step) = self.plan.take_fault(track, time) {
             self.inject(step);
             if !track.is_eager() {

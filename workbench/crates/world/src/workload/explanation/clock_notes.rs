@@ -1,7 +1,7 @@
 //! Adds notes about wrong wall clocks to an explanation.
 
 use super::{Explained, Explanation, abridged};
-use crate::record::clocks::{ClockChange, clock_changes};
+use crate::record::clocks::{RecordedClockChange, clock_changes};
 use crate::record::history::History;
 use crate::record::measurements::ClockReads;
 use crate::time::Time;
@@ -20,7 +20,7 @@ pub fn mention_clocks(explanation: &mut Explanation, history: &History) {
     }
 }
 
-fn notes(explained: &Explained, changes: &[ClockChange]) -> Vec<String> {
+fn notes(explained: &Explained, changes: &[RecordedClockChange]) -> Vec<String> {
     let mut suspects = explained.reason.focus().operations();
     let from = suspects.iter().map(|(_, time)| *time).fold(explained.in_words(&[]).at, Time::min);
     // Keep only each node's last operation.
@@ -32,7 +32,7 @@ fn notes(explained: &Explained, changes: &[ClockChange]) -> Vec<String> {
 
 /// Describes the last backward jump of the node's clock between `from` and `to`. If there was no such jump, describes
 /// how far off the clock was at `to`.
-fn describe(changes: &[ClockChange], node: &str, from: Time, to: Time) -> Option<String> {
+fn describe(changes: &[RecordedClockChange], node: &str, from: Time, to: Time) -> Option<String> {
     let changes = changes.iter().rev();
     let mut changes = changes.filter(|change| change.node() == node && change.at() <= to);
     let mut recent = changes.clone().take_while(|change| change.at() >= from);
