@@ -37,6 +37,8 @@ crate::tests![
     a_storm_is_reported_at_once,
     a_stall_is_shown_once_and_not_run_again,
     a_failure_ends_with_its_clues_and_its_hints,
+    h_shows_the_next_hint_and_starts_with_the_missed_checkpoint,
+    h_does_not_continue_to_the_next_challenge,
     a_missed_checkpoint_is_shrunk,
     a_checkpoint_whose_requests_have_merely_failed_is_shown_whole,
     a_round_stops_at_its_first_failing_seed,
@@ -394,6 +396,85 @@ fn a_failure_ends_with_its_clues_and_its_hints() {
     ];
     assert_in_order(screen, &parts);
     assert!(screen.ends_with(&help) && screen.lines().count() < 24, "{screen}");
+}
+
+const CHAPTER: &str = "## Your turn
+<details><summary>Hint 1</summary>
+Forward each value.
+</details>
+<details><summary>Hint 2: the Rust</summary>
+```rust
+for peer in peers {}
+```
+</details>
+<details><summary>Hint: if you miss a checkpoint</summary>
+- **A restart.** Save the values.
+- **A sum.** Answer `add`.
+</details>
+";
+
+/// Watches a stage whose chapter is [`CHAPTER`], with a keyboard. The output goes to the file `screen`.
+fn watch_with_hints(source: &str, checkpoint: Option<&str>) -> (File, Watch) {
+    let (keyboard, terminal) = open_terminal();
+    let launcher = launcher(source, "--challenge my-stage --draw").with(|command, folder| {
+        fs::create_dir_all(folder.join("book/src")).expect("a folder");
+        let course = "small.stage = 'a'\nlarge.stage = 'a'\n";
+        fs::write(folder.join("book/course.toml"), course).expect("a file");
+        fs::write(folder.join("book/src/small.md"), CHAPTER).expect("a file");
+        if let Some(scenario) = checkpoint {
+            let folder = folder.join("workbench/checkpoints/small");
+            fs::create_dir_all(&folder).expect("a folder");
+            fs::write(folder.join("1-a-sum.toml"), scenario).expect("a file");
+        }
+        command.stdin(terminal).stdout(File::create(folder.join("screen")).expect("a file"))
+    });
+    (keyboard, Watch::of(launcher))
+}
+
+/// Waits until the file `screen` contains `words`, and returns all of it.
+fn wait_for_screen(watch: &Watch, words: &str) -> String {
+    wait_until(words, || {
+        fs::read_to_string(watch.folder.join("screen")).ok().filter(|text| text.contains(words))
+    })
+}
+
+fn h_shows_the_next_hint_and_starts_with_the_missed_checkpoint() {
+    // The server doesn't know this request.
+    let checkpoint =
+        "workload = 'g-counter'\nsteps = [{ at = 0, node = 'n0', op = 'add', value = 1 }]";
+    let (mut keyboard, watch) = watch_with_hints("silent", Some(checkpoint));
+    keyboard.write_all(b"h\nh\n").expect("keys");
+    let screen = wait_for_screen(&watch, "Hint 1 of 2\nForward each value.\n");
+    let parts = [
+        "Hints: book/src/small.md#your-turn (or type h and press Enter)\n",
+        "Hint for the checkpoint \"A sum\"\nAnswer `add`.\n",
+        "Hint 1 of 2",
+    ];
+    assert_in_order(&screen, &parts);
+    assert!(!screen.contains("Hint 2"), "{screen}");
+
+    // A new round remembers which hints have been shown.
+    watch.save("broken");
+    watch.wait_for("broken");
+    keyboard.write_all(b"h\nh\nh\n").expect("keys");
+    let screen = wait_for_screen(&watch, "small.md#your-turn\n\nHint 1 of 2");
+    let parts = ["is broken", "Hint 2 of 2: the Rust\n  for peer in peers {}\n\nNo more hints\n"];
+    assert_in_order(&screen, &parts);
+    assert_eq!(screen.matches("Hint 1 of 2").count(), 2, "{screen}");
+    assert!(!screen.contains("Save the values"), "{screen}");
+    watch.end();
+}
+
+fn h_does_not_continue_to_the_next_challenge() {
+    let (mut keyboard, mut watch) = watch_with_hints("forwards", None);
+    watch.running.wait_for("the next chapter will ask you to press Enter");
+    for hint in ["Hint 1 of 2", "Hint 2 of 2"] {
+        keyboard.write_all(b"h\n").expect("keys");
+        wait_for_screen(&watch, hint);
+    }
+    let manifest = fs::read_to_string(watch.folder.join("my-stage/Cargo.toml")).expect("a file");
+    assert_eq!(manifest, MANIFEST);
+    watch.end();
 }
 
 fn a_missed_checkpoint_is_shrunk() {

@@ -18,8 +18,8 @@ pub struct RoundSetup {
     /// What to do after a pass, in a sentence or two.
     pub next_step: Option<String>,
     pub next: Option<NextChallenge>,
-    /// Where the hints of the challenge's chapter are, if it is part of the course.
-    pub hints: Option<String>,
+    /// The path of the challenge's chapter, if it is part of the course.
+    pub chapter: Option<String>,
 }
 
 /// The next challenge, if it has the same workload. The page's button then gives it to the watched server.
@@ -46,12 +46,12 @@ impl Curriculum {
     /// Fails if there is no such challenge.
     pub fn setup(&self) -> Result<RoundSetup, Error> {
         let requirements = self.0.requirements()?;
-        let mut setup = RoundSetup { requirements, next_step: None, next: None, hints: None };
+        let mut setup = RoundSetup { requirements, next_step: None, next: None, chapter: None };
         let Some(listed) = &setup.requirements.listed else { return Ok(setup) };
         let catalogue = Catalogue::open()?;
         let course = catalogue.course()?;
         let challenges = catalogue.challenges()?;
-        setup.hints = course.step(listed).map(|step| format!("{}#your-turn", step.chapter));
+        setup.chapter = course.step(listed).map(|step| step.chapter.clone());
         let Some(met) = challenges.iter().find(|challenge| challenge.name == *listed) else {
             return Ok(setup);
         };

@@ -35,6 +35,8 @@ pub struct FailedRound {
     pub notes: String,
     /// `None` if no single run has failed.
     pub run: Option<ShownRun>,
+    /// The name of the checkpoint that the server has missed.
+    pub missed_checkpoint: Option<String>,
     /// The scenario of that run, if it has been shrunk.
     pub scenario: Option<String>,
     /// The output of a rule test that fails. Its first paragraph states the rule.

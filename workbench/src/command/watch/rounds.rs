@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use runner::console::{Terminal, print_stderr};
 use runner::run::ctrl_c::CtrlC;
-use tokio::sync::mpsc::Receiver;
+use tokio::sync::mpsc::{Receiver, UnboundedReceiver, unbounded_channel};
 use tokio::time::sleep;
 use workbench_make::shell::quoted;
 use world::error::Error;
@@ -18,9 +18,10 @@ use world::text::wrap;
 use super::authors::Change;
 use super::changes::{FileChanges, announcement};
 use super::curriculum::{Curriculum, EnterKey, NextChallenge};
-use super::enter::on_enter;
 use super::failed_round::{FailedRound, FailurePart};
+use super::hints::{self, ShownHints};
 use super::interruption::Interruption;
+use super::keyboard::{Key, on_key};
 use super::lab::Lab;
 use super::page::WatchPage;
 use super::round::Round;
@@ -55,6 +56,13 @@ struct Inputs {
     ctrl_c: CtrlC,
     changes: FileChanges,
     next_requests: Receiver<String>,
+    hint_requests: HintRequests,
+}
+
+/// The user's requests for a hint, and the hints that have answered earlier requests.
+struct HintRequests {
+    pending: UnboundedReceiver<()>,
+    shown: ShownHints,
 }
 
 /// Where the rounds are shown.
@@ -91,9 +99,13 @@ impl Watch {
         };
         let (page, next_requests) =
             WatchPage::serve(server, self.lab.is_some(), self.begins_in_lab)?;
+        let (hint_sender, pending) = unbounded_channel();
         if self.terminal.has_stdin {
             let page = page.clone();
-            on_enter(move || page.press_enter())?;
+            on_key(move |key| match key {
+                Key::Hint => _ = hint_sender.send(()),
+                Key::Enter => page.press_enter(),
+            })?;
         }
         let (changes, when) = self.subject.watch();
 
@@ -104,7 +116,8 @@ impl Watch {
         print_stderr(&format!("The page is at {address} (stop with Ctrl-C)"));
         options.without_effect().iter().for_each(|note| print_stderr(note));
 
-        let mut inputs = Inputs { ctrl_c, changes, next_requests };
+        let hint_requests = HintRequests { pending, shown: ShownHints::default() };
+        let mut inputs = Inputs { ctrl_c, changes, next_requests, hint_requests };
         let screen = Screen { terminal: self.terminal, address };
         let outputs = Outputs { page, screen };
         loop {
@@ -138,6 +151,11 @@ impl Watch {
             is_running.set(false);
             ended
         });
+        // A request for a hint waits for the round, which decides the hint, and may clear the screen.
+        let round_and_hints = async {
+            let outcome = round.as_mut().await?;
+            inputs.hint_requests.answer(&outcome, curriculum, &outputs.screen).await
+        };
 
         tokio::select! {
             biased;
@@ -145,7 +163,7 @@ impl Watch {
             file = next_edit(&mut inputs.changes, &is_running) => return Ok(Input::Edit(file)),
             Some(next) = inputs.next_requests.recv() => return Ok(Input::Next(next)),
             // If the round ends without an error, `select!` keeps waiting for the other branches.
-            Err(error) = round.as_mut() => return Err(error),
+            Err(error) = round_and_hints => return Err(error),
         }
 
         // A round that is shrinking shows its smallest run so far, unless Ctrl-C is pressed again.
@@ -166,7 +184,7 @@ impl Watch {
         curriculum: &Curriculum,
         outputs: &Outputs,
         interruption: &Interruption,
-    ) -> Result<(), Error> {
+    ) -> Result<RoundOutcome, Error> {
         let (mut backoff, mut printed) = (FIRST_BACKOFF, None);
         loop {
             let outcome = self.round(curriculum, outputs, interruption).await?;
@@ -180,7 +198,7 @@ impl Watch {
                 curriculum.record_pass(self.seeds)?;
             }
             if !outcome.may_be_transient {
-                return Ok(());
+                return Ok(outcome);
             }
             sleep(backoff).await;
             (backoff, printed) = (MAX_BACKOFF.min(2 * backoff), Some(outcome.text));
@@ -218,12 +236,31 @@ impl Watch {
             }
         };
         let Outputs { page, screen } = outputs;
-        let hints = setup.hints.as_deref();
+        let hints = setup.chapter.as_deref().map(hints::location);
+        let hints = hints.as_deref();
         page.start_round(&subject.name(), setup.requirements.title.as_deref(), hints);
         let observer =
             &Observers { page, screen, hints, lab: lab.as_deref(), progress: StatusLine::new() };
         let seeds = self.seeds(&setup.requirements);
         Round { subject, setup, seeds, jobs: self.jobs, observer, interruption }.run().await
+    }
+}
+
+impl HintRequests {
+    /// Prints a hint for each request, after a round with this `outcome`. Returns when no more requests can arrive.
+    async fn answer(
+        &mut self,
+        outcome: &RoundOutcome,
+        curriculum: &Curriculum,
+        screen: &Screen,
+    ) -> Result<(), Error> {
+        let missed =
+            outcome.failure.as_ref().and_then(|failed| failed.missed_checkpoint.as_deref());
+        while self.pending.recv().await.is_some() {
+            let chapter = curriculum.setup().ok().and_then(|setup| setup.chapter);
+            screen.hint(&self.shown.next(chapter.as_deref(), missed))?;
+        }
+        Ok(())
     }
 }
 

@@ -8,6 +8,7 @@ use anstyle::{AnsiColor, Style};
 use chrono::Local;
 use runner::console::{Terminal, print, print_to};
 use rustix::termios::tcgetwinsize;
+use workbench_make::hints::{Block, Hint};
 use world::error::Error;
 use world::text::wrap_to;
 
@@ -77,7 +78,13 @@ impl Screen {
         if part == FailurePart::Evidence {
             self.clear()?;
         }
-        print(&self.layout().failure(failed, part, hints))
+        let key = if self.terminal.has_stdin { " (or type h and press Enter)" } else { "" };
+        let hints = hints.map(|location| format!("{location}{key}"));
+        print(&self.layout().failure(failed, part, hints.as_deref()))
+    }
+
+    pub fn hint(&self, hint: &Hint) -> Result<(), Error> {
+        print(&self.layout().hint(hint))
     }
 
     /// Prints the end of a round that has passed, or whose nodes cannot run.
@@ -143,6 +150,19 @@ impl ScreenLayout<'_> {
             text.extend([hints.as_str(), if fits { "  " } else { "\n" }]);
         }
         text + &page + "\n"
+    }
+
+    fn hint(&self, hint: &Hint) -> String {
+        let bold = Style::new().bold();
+        let mut text = format!("{bold}{}{bold:#}\n", hint.title);
+        for block in &hint.blocks {
+            match block {
+                Block::Prose(prose) => text += &self.prose(prose),
+                Block::Code(code) => text.extend(code.lines().map(|line| format!("  {line}\n"))),
+            }
+            text.push('\n');
+        }
+        text
     }
 
     /// Repeats the first line of the compiler's first error, if that line has scrolled off the screen.

@@ -7,6 +7,7 @@ mod course;
 mod dependencies;
 mod dry_run;
 mod folder;
+mod hints;
 mod invocation;
 mod maelstrom;
 mod makefile;

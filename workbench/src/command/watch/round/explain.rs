@@ -71,6 +71,7 @@ impl<O: Observer> Round<'_, O> {
         let mut failed = FailedRound { command: Some(command.clone()), ..self.failed_round(build) };
         if let Some(missed) = &failing.missed {
             failed.background = format!("{}\n", missed.checkpoint.description);
+            failed.missed_checkpoint = Some(missed.checkpoint.name.clone());
         }
         failed.background += &self.assessor().notes(failing);
         if failing.missed.is_none()
