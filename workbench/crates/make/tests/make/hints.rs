@@ -82,7 +82,7 @@ fn prose_is_joined_and_code_keeps_its_lines() {
 #[test]
 fn every_chapter_and_every_checkpoint_of_the_course_has_a_hint() {
     let root = repository();
-    let workspace = Workspace::read(&root).expect("a workspace");
+    let workspace = Workspace::read(root).expect("a workspace");
     let course = Course::read(&workspace).expect("a course");
     let mut checkpoint_count = 0;
     for challenge in workspace.challenge_names() {
