@@ -85,13 +85,14 @@ impl FirstFailure {
         let finding = failure.map(|failure| format!("Finding: {}\n", failure.name()));
 
         // A panic is often the cause of the finding.
-        let panic = match &outcome.panicked_at {
-            Some(location) => format!("A node panicked at {location}\n"),
-            None if outcome.has_finding(Finding::PANICS) => {
-                "A node panicked, or raised an exception.\n".to_owned()
-            }
-            None => String::new(),
-        };
+        let mut panic: String = outcome
+            .panicked_at
+            .iter()
+            .map(|location| format!("A node panicked at {location}\n"))
+            .collect();
+        if panic.is_empty() && outcome.has_finding(Finding::PANICS) {
+            panic += "A node panicked, or raised an exception.\n";
+        }
         panic + &finding.unwrap_or_default()
     }
 }

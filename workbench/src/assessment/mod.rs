@@ -39,7 +39,7 @@ use crate::options::Options;
 use crate::options::words::{values, without_flags};
 use crate::output::labels::SeedFailure;
 use crate::output::seed_outcome::SeedOutcome;
-use crate::output::stricter::notes_on_seed;
+use crate::output::stricter::{fails_strict_check, finding_note, notes_on_seed};
 use crate::output::tally::Tally;
 use crate::simulation::warnings::runaway_advice;
 
@@ -337,10 +337,22 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         self.tester.test_command(&["--scenario", &path, "--seed", &seed])
     }
 
+    /// Says if Maelstrom doesn't check the run's finding. A checkpoint has requirements of its own, so it gets this note
+    /// only if `--strict=false` would help.
+    pub fn finding_note(&self, FirstFailure { outcome, missed }: &FirstFailure) -> Option<String> {
+        if missed.is_some() && !fails_strict_check(outcome) {
+            return None;
+        }
+        let options = Options::parse(self.requirements.flags.iter().map(String::as_str)).ok()?;
+        finding_note(&options, outcome)
+    }
+
     /// Lines that say why Maelstrom may pass a server that fails this run.
-    pub fn notes(&self, FirstFailure { outcome, missed }: &FirstFailure) -> String {
+    pub fn notes(&self, run @ FirstFailure { outcome, missed }: &FirstFailure) -> String {
         if missed.is_some() {
-            return CHECKPOINT_NOTE.to_owned();
+            return self
+                .finding_note(run)
+                .map_or(CHECKPOINT_NOTE.to_owned(), |note| wrap("", "", &note));
         }
         let Ok(mut options) = Options::parse(self.requirements.flags.iter().map(String::as_str))
         else {

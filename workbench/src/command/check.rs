@@ -94,6 +94,12 @@ impl CheckArguments {
         if let Some(history) = jepsen_history(&self.store)
             && (has_flags || Store::open(&self.store).is_err())
         {
+            if history.ends_with("jepsen.log") {
+                print_stderr(&format!(
+                    "This folder has no history.edn, so its test may be incomplete. Checking {}",
+                    history.display()
+                ));
+            }
             return self.check_history(&history);
         }
         // A file such as `store/latest/history.json` means the whole run, unless the user passed flags.

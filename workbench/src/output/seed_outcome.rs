@@ -37,9 +37,9 @@ pub struct SeedOutcome {
     pub missed: Vec<String>,
     /// The run's findings, and its marks.
     pub findings: Vec<Label>,
-    /// Where in its source a simulated node has panicked, if one has.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub panicked_at: Option<String>,
+    /// The places in their source where simulated nodes have panicked.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub panicked_at: Vec<String>,
     /// How many operations were invoked.
     pub operations: usize,
     /// How many operations succeeded.

@@ -121,6 +121,13 @@ pub(crate) fn finding_note(options: &Options, outcome: &SeedOutcome) -> Option<S
     run.finding_note()
 }
 
+/// Whether the run has failed only because of `--strict`.
+pub(crate) fn fails_strict_check(outcome: &SeedOutcome) -> bool {
+    let finding = outcome.deciding_finding();
+    outcome.is_decided_by(Finding::INVALID_OUTPUT)
+        || finding.is_some_and(|finding| checked_by(finding) == CheckedBy::Strict)
+}
+
 /// Says that a run was a race, and what that race does.
 pub(crate) fn race_note(race: NamedRace) -> String {
     format!(

@@ -117,7 +117,7 @@ impl SeedOutcome {
             failure: FailureKind::of(results).map(SeedFailure::from),
             missed: missed.map(Target::in_words).collect(),
             findings,
-            panicked_at: None,
+            panicked_at: vec![],
             operations: results.net.operations,
             ok: results.stats.total.ok,
             values: recording.propagation.values(),
@@ -152,11 +152,12 @@ impl SeedOutcome {
     }
 }
 
-fn panic_location(logged: BTreeSet<LoggedProblem>) -> Option<String> {
-    logged.into_iter().find_map(|problem| match problem {
+fn panic_locations(logged: BTreeSet<LoggedProblem>) -> Vec<String> {
+    let locations = logged.into_iter().filter_map(|problem| match problem {
         LoggedProblem::Panic(location) if !location.is_empty() => Some(location),
         _ => None,
-    })
+    });
+    locations.collect()
 }
 
 /// A run's findings, plus the marks that tell a sweep how to count the run.
@@ -258,7 +259,7 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
         let judge = move |run| {
             let logged = logged_problems();
             let outcome = SeedOutcome::of_simulation(seed, &drawn, run).with_logged(&logged);
-            SeedOutcome { panicked_at: panic_location(logged), ..outcome }
+            SeedOutcome { panicked_at: panic_locations(logged), ..outcome }
         };
         let outcome =
             simulate(program.clone(), settings, plan, seed, Journal::counting(), None, judge)?;

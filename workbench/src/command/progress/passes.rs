@@ -2,7 +2,7 @@
 //!
 //! Cargo links a stage's simulation again after a change to the stage, to `common`, to the workbench or to any other
 //! dependency, including those of its tests. So the size and the date of that program stand for all of them. The hash
-//! adds what the program doesn't contain: the requirements, the checkpoints' files and the stage's `tests` folder.
+//! adds what the program doesn't contain: the requirements, the checkpoints' files and the rest of the stage's folder.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
@@ -35,7 +35,7 @@ impl PassRecord {
         for checkpoint in &requirements.checkpoints {
             fs::read(&checkpoint.path)?.hash(&mut hasher);
         }
-        hash_folder(&stage_crate(&program.stage).folder.join("tests"), &mut hasher)?;
+        hash_folder(&stage_crate(&program.stage).folder, &mut hasher)?;
 
         let file = program.simulate.with_extension("passed");
         Ok(PassRecord { file, hash: format!("{:016x} ", hasher.finish()) })
@@ -54,9 +54,6 @@ impl PassRecord {
 }
 
 fn hash_folder(folder: &Path, hasher: &mut DefaultHasher) -> io::Result<()> {
-    if !folder.exists() {
-        return Ok(());
-    }
     for entry in WalkDir::new(folder).follow_links(true).sort_by_file_name() {
         let entry = entry?;
         if entry.file_type().is_file() {

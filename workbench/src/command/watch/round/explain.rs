@@ -12,8 +12,6 @@ use crate::command::shared::shrinking::SHRINK_FURTHER;
 use crate::command::watch::failed_round::{FailedRound, FailurePart, ShownRun};
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took};
 use crate::command::watch::subject::WatchSubject;
-use crate::options::Options;
-use crate::output::stricter::finding_note;
 use crate::simulation::warnings::runaway_advice;
 
 /// A failure whose evidence is known.
@@ -74,11 +72,7 @@ impl<O: Observer> Round<'_, O> {
             failed.missed_checkpoint = Some(missed.checkpoint.name.clone());
         }
         failed.background += &self.assessor().notes(failing);
-        if failing.missed.is_none()
-            && let Ok(options) = Options::parse(flags.iter().map(String::as_str))
-        {
-            failed.difference = finding_note(&options, outcome).unwrap_or_default();
-        }
+        failed.difference = self.assessor().finding_note(failing).unwrap_or_default();
 
         if outcome.is_shrinkable() || outcome.error.is_none() {
             self.announce(failing, build);

@@ -59,9 +59,11 @@ impl RecentInput {
         }
     }
 
-    /// Notes that the process has sent a message to `recipient`.
+    /// Notes that the process has sent a message to `recipient`. It has then survived the earlier requests too.
     pub fn answer(&mut self, recipient: &str) {
-        self.unanswered.remove(recipient);
+        if let Some(answered) = self.unanswered.remove(recipient) {
+            self.unanswered.retain(|_, line| line.number > answered.number);
+        }
     }
 
     /// Describes the recent input for an exit report. Each paragraph starts with an empty line.
@@ -72,7 +74,7 @@ impl RecentInput {
         if let Some(request) = self.unanswered.values().min_by_key(|line| line.number)
             && request.number < first.number
         {
-            text += "\n\nBefore those, the oldest request that it has not answered:";
+            text += "\n\nBefore those, the first request since its last answer:";
             text += &request.row();
         }
         if let Some((bytes, ..RecentInput::LINES_UNTIL_SURVIVED)) = self.first_long_line {
@@ -92,12 +94,13 @@ mod tests {
     #[test]
     fn the_oldest_unanswered_request_is_shown_whatever_has_followed_it() {
         let mut input = RecentInput::default();
+        input.push("ignored", Some("c4"));
         input.push("answered", Some("c1"));
         input.push("request", Some("c3"));
         input.answer("c1");
         input.push("later", Some("c2"));
         (0..5).for_each(|_| input.push("gossip", None));
-        assert!(input.describe().ends_with("not answered:\n  7 bytes: request"));
+        assert!(input.describe().ends_with("its last answer:\n  7 bytes: request"));
     }
 
     #[test]
