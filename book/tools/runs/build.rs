@@ -85,6 +85,14 @@ const TO_PLAIN_RAFT: [Edit; 4] = [
 const BACKUP: &str = "book/stages/backup-views/src/lib.rs";
 const BACKUP_BUGS: &str = "book/tools/runs/tests/learners/backup/bugs.toml";
 
+/// The source of the stage on replica groups, and the edits that give it a switch for each bug or variation.
+const SHARD_RAFT: &str = "book/stages/shard-raft/src/lib.rs";
+const SHARD_RAFT_TWISTS: &str = "book/tools/runs/tests/learners/shard_raft/twists.toml";
+
+/// The source of the last stage without groups, and the edit that gives each group of three one of its first owners.
+const SHARD_DEDUP: &str = "book/stages/shard-dedup/src/lib.rs";
+const ONE_OWNER_PER_GROUP: Edit = (".cycle()", ".step_by(3).cycle()");
+
 const OMITTED_RULES: &str = "book/tools/runs/omitted_rules.toml";
 
 const UNSAFE_OMISSIONS: &str = "book/tools/runs/unsafe_omissions.toml";
@@ -124,6 +132,7 @@ fn main() -> ExitCode {
         generate_epidemics,
         generate_plain_membership,
         generate_backup_bugs,
+        generate_shard_raft_variants,
     ];
     mutant::exit(generators.into_iter().try_for_each(|generate| generate()))
 }
@@ -252,11 +261,26 @@ fn generate_plain_membership() -> Result<(), String> {
 }
 
 fn generate_backup_bugs() -> Result<(), String> {
-    let edits: BTreeMap<String, String> =
-        toml::from_str(&read(BACKUP_BUGS)?).map_err(|error| format!("{BACKUP_BUGS}: {error}"))?;
-    let edits: Vec<_> = edits.iter().map(|(find, replace)| (&**find, &**replace)).collect();
-    let source = edited(BACKUP, &edits)?;
+    let source = edited_by_file(BACKUP, BACKUP_BUGS)?;
     write("backup_bugs.rs", &format!("#[allow(unused, clippy::all)]\nmod buggy {{\n{source}}}\n"))
+}
+
+fn generate_shard_raft_variants() -> Result<(), String> {
+    let twisted = edited_by_file(SHARD_RAFT, SHARD_RAFT_TWISTS)?;
+    let unreplicated = edited(SHARD_DEDUP, &[ONE_OWNER_PER_GROUP])?;
+    let modules = format!(
+        "#[allow(unused, clippy::all)]\nmod twisted_stage {{\n{twisted}}}\n\
+         #[allow(unused, clippy::all)]\nmod one_owner_per_group {{\n{unreplicated}}}\n"
+    );
+    write("shard_raft_variants.rs", &modules)
+}
+
+/// Like [`edited`], with the edits in the TOML file `list`.
+fn edited_by_file(path: &str, list: &str) -> Result<String, String> {
+    let edits: BTreeMap<String, String> =
+        toml::from_str(&read(list)?).map_err(|error| format!("{list}: {error}"))?;
+    let edits: Vec<_> = edits.iter().map(|(find, replace)| (&**find, &**replace)).collect();
+    edited(path, &edits)
 }
 
 /// The source at `path`, with its modules inline and with the edits applied.

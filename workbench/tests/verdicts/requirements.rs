@@ -346,6 +346,8 @@ fn all() -> Vec<Requirement> {
     add("shard-handover", "Everything that", routes(), "model-violation");
     add("shard-handover", "Once the faults have ended", rejects(), "violation, never-ok");
     add("shard-dedup", "Everything that", routes(), "model-violation");
+    add("shard-raft", "Each key is linearizable", routes(), "model-violation");
+    add("shard-raft", "Once the faults have ended", rejects(), "violation, never-ok");
 
     let unreplicated = Program::of::<OneNode<Serial>>;
     let one_key = Program::of::<InLinKv<true>>;

@@ -47,6 +47,7 @@ pub static STAGES: &[Named] = &[
     ("shard-routing", Program::of::<stage_shard_routing::Server>),
     ("shard-handover", Program::of::<stage_shard_handover::Server>),
     ("shard-dedup", Program::of::<stage_shard_dedup::Server>),
+    ("shard-raft", Program::of::<stage_shard_raft::Server>),
     ("two-phase-commit", Program::of::<stage_two_phase_commit::Server>),
     ("commit-record", Program::of::<stage_commit_record::Server>),
     ("percolator", Program::of::<stage_percolator::Server>),

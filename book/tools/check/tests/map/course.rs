@@ -51,6 +51,7 @@ const IDEAS: &[(&str, &str)] = &[
     ("shard-routing", "owners and redirects"),
     ("shard-handover", "epochs"),
     ("shard-dedup", "exactly-once appends"),
+    ("shard-raft", "replica groups"),
     ("two-phase-commit", "locks and a coordinator"),
     ("commit-record", "a replicated decision"),
     ("percolator", "snapshot isolation"),

@@ -22,14 +22,14 @@ use super::saboteurs::{Act, Saboteur, When, sabotaged};
 use super::transactions::retries_every_few_seconds;
 use super::{
     Is, Solution, backup, broadcast, causal, commit, consensus, counter, electives, logs, races,
-    raft, registers, shards, solutions, store, sweep,
+    raft, registers, shard_raft, shards, solutions, store, sweep,
 };
 
 pub fn checkpoints(challenge: &str) -> Vec<Checkpoint> {
     Checkpoint::of_challenge(Path::new(env!("CARGO_WORKSPACE_DIR")), challenge).unwrap()
 }
 
-fn run(program: &Program, checkpoint: &Checkpoint, seeds: u64) -> Result<(), String> {
+pub fn run(program: &Program, checkpoint: &Checkpoint, seeds: u64) -> Result<(), String> {
     book_runs::workloads::define_all();
     let options = Options::of_scenario(ScenarioFile::open(&checkpoint.path).unwrap()).unwrap();
     sweep(program, &options, 1..=seeds)
@@ -58,6 +58,7 @@ pub fn starting_server(challenge: &str) -> Program {
         "raft-reads" => named("raft-leadership"),
         "raft-snapshots" => named("raft-sessions"),
         "raft-membership" => named("raft-snapshots"),
+        "shard-raft" => named("shard-dedup"),
         _ => named("echo"),
     }
 }
@@ -150,6 +151,7 @@ pub fn partial_servers(challenge: &str) -> Vec<Program> {
             raft(&[SingleServerChanges, EmptyEntryPerTerm, CommitsOnlyAfterReplies]),
         ],
         "shard-routing" => shards::partial_servers().into(),
+        "shard-raft" => shard_raft::partial_servers(),
         "two-phase-commit" => commit::partial_servers().into(),
         _ => vec![],
     }

@@ -27,6 +27,7 @@ mod register_rules;
 mod registers;
 mod rules;
 mod saboteurs;
+mod shard_raft;
 mod shards;
 mod shrinking;
 mod shrunk_checkpoints;
@@ -136,6 +137,7 @@ fn solutions(kinds: &[Is]) -> Vec<Solution> {
         shards::add,
         backup::add,
         detectors::add,
+        shard_raft::add,
     ] {
         add(&mut table);
     }

@@ -30,7 +30,7 @@ const STAIRCASE: &str =
     "make simulate MODULE=broadcast-3c FLAGS=\"--rate 1 --latency 100\" SEED=613";
 
 /// The pictures that show an idea, and not a run. They are edited in `book/src/pictures`.
-const DRAWINGS: [&str; 20] = [
+const DRAWINGS: [&str; 21] = [
     "three-nodes.svg",
     "pieces.svg",
     "no-reply.svg",
@@ -51,6 +51,7 @@ const DRAWINGS: [&str; 20] = [
     "one-follower.svg",
     "two-majorities.svg",
     "moving-table.svg",
+    "two-logs.svg",
 ];
 
 /// The window of the run of `command`, in milliseconds.

@@ -57,6 +57,15 @@ fn a_retry_after_a_move_is_applied_twice_unless_the_table_has_moved_too() {
 }
 
 #[test]
+fn a_handover_between_groups_survives_the_death_of_a_leader() {
+    let run = run(servers::named("shard-raft"), include_str!("small_runs/group-handover.toml"));
+    assert_eq!(run.results.verdict, Verdict::Valid);
+    assert!(run.journal.contains(r#""values":[7]"#), "{}", run.journal);
+    let window = Window { from: Time::from_millis(1900), to: Time::from_millis(3400) };
+    keep("trace-group-handover.json", &trace(&run.window(window)));
+}
+
+#[test]
 #[ignore = "shrinks every mutation in full: for whoever changes the workload or its challenges"]
 fn each_mutation_shrinks_to_a_run_of_at_most_six_operations_that_the_stage_passes() {
     for mutation in mutations::ALL.iter().filter(|mutation| mutation.name.starts_with("shard-")) {

@@ -70,6 +70,7 @@ pub const RUNS: &[(&str, &str)] = &[
     ("shard-routing", "make sweep MODULE=shard-routing SEEDS=20"),
     ("shard-handover", "make sweep MODULE=shard-handover SEEDS=20"),
     ("shard-dedup", "make sweep MODULE=shard-dedup SEEDS=20"),
+    ("shard-raft", "make sweep MODULE=shard-raft SEEDS=20"),
     ("one-key", "make simulate MODULE=one-key SEED=1"),
 ];
 
@@ -124,10 +125,16 @@ fn transactions_print_what_the_pages_show() {
 }
 
 #[test]
+fn shards_print_what_the_pages_show() {
+    run(|name| name.starts_with("shard-"));
+}
+
+#[test]
 fn all_other_solutions_print_what_the_pages_show() {
     run(|name| {
         !name.starts_with("broadcast-")
             && !name.starts_with("heartbeat")
+            && !name.starts_with("shard-")
             && !is_log(name)
             && !is_txn(name)
             && !is_restart(name)

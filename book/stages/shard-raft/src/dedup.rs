@@ -1,0 +1,27 @@
+//! Deduplicates the copies of a command within one group. This table stays with the group.
+//!
+//! A client's retry is a new command with a new ID. The table in `shards.rs` recognises it, and moves with the shard.
+
+use std::collections::BTreeMap;
+
+use common::Node;
+
+use crate::messages::Response;
+use crate::shards::{Command, Shards};
+
+pub struct DedupShards {
+    pub shards: Shards,
+    /// The result of every executed command, by ID.
+    results: BTreeMap<u64, Response>,
+}
+
+impl DedupShards {
+    pub fn new(node: &Node) -> DedupShards {
+        DedupShards { shards: Shards::new(node), results: BTreeMap::new() }
+    }
+
+    /// Executes a command if its ID is new. For a duplicate, returns the stored result instead.
+    pub fn execute(&mut self, id: u64, command: Command) -> Response {
+        self.results.entry(id).or_insert_with(|| self.shards.execute(command)).clone()
+    }
+}
