@@ -117,7 +117,7 @@ mod tests {
             "--availability" => value == "total" || value.parse::<f64>().is_ok(),
             "--latency-dist" => ["constant", "uniform", "exponential"].contains(&value),
             "--nemesis" => value.split(',').all(|it| ["partition", "kill", "pause"].contains(&it)),
-            "-w" | "--consistency-models" => true,
+            "-w" | "--nodes" | "--consistency-models" => true,
             _ => false,
         }
     }
