@@ -97,7 +97,7 @@ fn the_index_knows_runs_and_sweeps_of_the_first_version() {
             "–",
             "10.36 9.62 to 12.29",
             "–",
-            "77",
+            "77 in total",
         ],
         [
             "✓ Valid",
@@ -128,7 +128,7 @@ fn the_index_knows_runs_and_sweeps_of_the_second_version() {
     let rows = index(store("21b685c").path());
     let verdicts: Vec<&str> = rows.iter().map(|row| row[0].as_str()).collect();
     assert_eq!(verdicts, ["✓ Valid", "✗ Invalid 10 of 20 runs failed", "✓ Valid"]);
-    assert_eq!(rows[1][4..], ["4.47 3.39 to 5.94", "11118 ms max 13000 ms", "72"]);
+    assert_eq!(rows[1][4..], ["4.47 3.39 to 5.94", "11118 ms max 13000 ms", "72 in total"]);
     assert_eq!(rows[2][3..], ["43", "19.67", "0 ms max 0 ms", "0 of 13 values"]);
 }
 
