@@ -117,7 +117,7 @@ impl Console {
     const PATIENCE: Duration = Duration::from_secs(1);
     const PLAIN: Duration = Duration::from_secs(5);
 
-    /// Like [`Console::stderr`], for a command that has already detected its terminal.
+    /// A console on stderr, for a command that has detected its `terminal`.
     pub fn with_progress(terminal: Terminal) -> Console {
         if !terminal.has_stderr {
             return Console { terminal, interval: Some(Console::PLAIN), ..Console::default() };

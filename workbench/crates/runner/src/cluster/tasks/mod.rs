@@ -149,7 +149,7 @@ impl Tasks {
         })
     }
 
-    /// See [`Cluster::kill`](super::Cluster::kill). The node's disk loses power too.
+    /// See `Cluster::kill`. The node's disk loses power too.
     pub fn kill(&mut self, node: usize) -> Option<&'static str> {
         let NodeTask { incarnation, rng, wiring, .. } = &mut self.nodes[node];
         incarnation.kill();
@@ -173,7 +173,7 @@ impl Tasks {
         }
     }
 
-    /// See [`Cluster::set_paused`](super::Cluster::set_paused).
+    /// See `Cluster::set_paused`.
     pub fn set_paused(&self, node: usize, is_paused: bool) {
         self.nodes[node].incarnation.set_paused(is_paused);
     }
