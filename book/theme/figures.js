@@ -1,5 +1,5 @@
 // Makes figures of the blocks below a page's marks: callouts become links, diffs get Rust's colours, and replays
-// play. A mark is a comment such as <!-- listing echo/src/lib.rs -->; CONTRIBUTING.md lists them.
+// play. A mark is a comment such as <!-- listing echo/src/lib.rs -->; book/CONTRIBUTING.md lists them.
 'use strict';
 
 (() => {

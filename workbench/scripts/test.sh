@@ -186,7 +186,7 @@ affected_packages() {
         package=$(package_of "$file")
         # Cargo doesn't know which other files a test reads, so these patterns say it.
         case $package:$file in
-        :.ci/* | :.github/* | :.devcontainer/* | :.vscode/* | :CONTRIBUTING.md) ;;
+        :.ci/* | :.github/* | :.devcontainer/* | :.vscode/* | :CONTRIBUTING.md | :book/CONTRIBUTING.md) ;;
         :book/src/* | :README.md) echo book-builder book-puzzles book-runs verdict-tests ;;
         # Other packages link to a stage's workload, or include it by path, because it is not part of the stage's library.
         :* | *:workbench/fuzz/* | *:*/workload.rs) echo "$all_packages" ;;

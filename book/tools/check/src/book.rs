@@ -32,9 +32,14 @@ impl Book {
 
     /// The paths of the book's pages and of the repository's other Markdown documents.
     pub fn pages(&self) -> Vec<String> {
-        let others = ["README.md", "CONTRIBUTING.md", "book/README.md", "book/stages/README.md"]
-            .map(str::to_owned)
-            .into_iter();
+        let others = [
+            "README.md",
+            "CONTRIBUTING.md",
+            "book/README.md",
+            "book/CONTRIBUTING.md",
+            "book/stages/README.md",
+        ];
+        let others = others.map(str::to_owned).into_iter();
         let others = others.filter(|path| self.repository.root.join(path).exists());
         let folders = [PAGES, "workbench/", "workbench/docs/"].into_iter();
         folders.flat_map(|folder| self.repository.files(folder, ".md")).chain(others).collect()
@@ -84,7 +89,7 @@ impl Book {
         }
         if !is_shown {
             return Err(format!(
-                "no page shows {name}: add a mark for it, as CONTRIBUTING.md says"
+                "no page shows {name}: add a mark for it, as book/CONTRIBUTING.md says"
             ));
         }
         if let Some((path, contents)) = asset {
