@@ -2,10 +2,10 @@
 //! repository's address. This happens after rendering, so that the search doesn't index the source files.
 
 use std::fmt::Write;
-use std::fs;
 use std::path::Path;
 
 use crate::Error;
+use crate::files::read;
 
 /// The command in "Setup", and the sentence that tells a reader of the Markdown how to complete it.
 const CLONE: &str = "git clone ADDRESS";
@@ -69,10 +69,6 @@ fn folded_files(paragraph: &str, source: &Path) -> Result<String, Error> {
     Ok(format!(
         "<details class=\"source\"><summary>{title}{lines} lines</summary>\n{listings}</details>"
     ))
-}
-
-fn read(path: &Path) -> Result<String, Error> {
-    fs::read_to_string(path).map_err(|error| Error::msg(format!("{}: {error}", path.display())))
 }
 
 fn escape(text: &str) -> String {

@@ -1,10 +1,12 @@
-//! Lists the book's source files, ignoring editors' temporary files.
+//! Lists and reads the book's source files, ignoring editors' temporary files.
 
 use std::ffi::OsStr;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use walkdir::WalkDir;
+
+use crate::Error;
 
 /// All files in a folder and its subfolders, sorted. Skips broken symlinks and temporary files.
 pub fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
@@ -33,4 +35,9 @@ fn is_left_over(name: &OsStr) -> bool {
         || name.ends_with(['~', '#'])
         || (name.contains(".md") && !name.ends_with(".md"))
         || ["desktop.ini", "Thumbs.db"].contains(&&*name)
+}
+
+/// Reads a text file. An error names the file.
+pub fn read(path: &Path) -> Result<String, Error> {
+    fs::read_to_string(path).map_err(|error| Error::msg(format!("{}: {error}", path.display())))
 }

@@ -6,8 +6,8 @@ use std::path::Path;
 use mdbook_html::HtmlHandlebars;
 use mdbook_renderer::{RenderContext, Renderer};
 
-use crate::additions;
 use crate::files::files;
+use crate::{additions, workbench_docs};
 
 /// Replaces mdBook's HTML renderer.
 ///
@@ -27,6 +27,7 @@ impl Renderer for Pages {
         // pages are already loaded, so they are rendered anyway.
         context.config.book.src = context.config.build.build_dir.clone();
         context.book.for_each_chapter_mut(|chapter| remove_next_link(&mut chapter.content));
+        workbench_docs::append(&mut context.book, &source)?;
         HtmlHandlebars::new().render(&context)?;
         for file in files(&source)?.iter().filter(|file| file.extension() != Some("md".as_ref())) {
             let copy = context.destination.join(file.strip_prefix(&source)?);

@@ -77,6 +77,35 @@ fn links_to_source_files_become_folded_listings_that_the_search_ignores() {
 }
 
 #[test]
+fn linked_pages_of_the_workbench_join_the_book() {
+    let page = "# Page\n\n[A](../../workbench/docs/a.md#top), [B](../../workbench/docs/b.md)\n";
+    let repository = Repository::with_page(page)
+        .with("workbench/docs/a.md", "# Top\n\n[B](b.md), [Page](../../book/src/page.md)\n")
+        .with("workbench/docs/b.md", "# Zebra\n");
+    let index = build(&repository.book(), None).unwrap();
+    let html = |name: &str| fs::read_to_string(index.with_file_name(name)).unwrap();
+    assert!(html("page.html").contains(r#"<a href="workbench-a.html#top">A</a>"#));
+    let links = r#"<a href="workbench-b.html">B</a>, <a href="page.html">Page</a>"#;
+    assert!(html("workbench-a.html").contains(links));
+    assert!(html("toc.html").contains("Zebra"));
+}
+
+/// The workbench's pages may link to any file of the repository, but the built book has only some of them.
+#[test]
+fn every_page_that_the_built_book_links_to_exists() {
+    let built = tempfile::tempdir().unwrap();
+    build(Path::new(BOOK), Some(built.path())).unwrap();
+    let files = fs::read_dir(built.path()).unwrap().map(|file| file.unwrap().path());
+    for page in files.filter(|file| file.extension() == Some("html".as_ref())) {
+        for link in fs::read_to_string(&page).unwrap().split("<a href=\"").skip(1) {
+            let path = link.split(['"', '#']).next().unwrap();
+            let exists = path.starts_with("http") || built.path().join(path).exists();
+            assert!(exists, "{} links to {path}", page.display());
+        }
+    }
+}
+
+#[test]
 fn only_a_picture_with_links_becomes_part_of_its_page() {
     let page = "<!-- picture a.svg -->\n![A](pictures/a.svg)\n\n<!-- picture b.svg -->\n![B](pictures/b.svg)\n";
     let linked = r#"<svg><a href="page.html"><text>a</text></a></svg>"#;

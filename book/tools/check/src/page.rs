@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-/// The start of the block of a `source` mark. It is the only line of a chapter that may link to a file outside the book.
+/// The start of the block of a `source` mark. It is the only line of a chapter that may link to code.
 pub const SOURCE_LINKS: &str = "The whole source of ";
 
 /// A part of a page.

@@ -57,8 +57,9 @@ fn is_external(address: &str) -> bool {
 /// Why a link on `page` is broken, or `None` if it works.
 fn broken(link: &str, page: &str, repository: &Repository) -> Option<String> {
     let (path, id) = link.split_once('#').unwrap_or((link, ""));
-    if page.starts_with(PAGES) && path.starts_with("..") {
-        return Some(format!("the built book has only what is in {PAGES}"));
+    if page.starts_with(PAGES) && path.trim_start_matches("../../workbench/docs/").starts_with("..")
+    {
+        return Some(format!("the built book has only what is in {PAGES} and workbench/docs/"));
     }
     let page = repository.root.join(page);
     let target = if path.is_empty() { page } else { page.with_file_name(path) };
