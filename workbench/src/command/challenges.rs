@@ -52,10 +52,7 @@ fn list(catalogue: &Catalogue) -> String {
 
 /// A challenge's row in the list. If the challenge's flags are invalid, the row says so, and the listing continues.
 fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
-    let flags = catalogue.flags(name, FlagsFor::Workbench { draws: false }).ok();
-    flags.iter().for_each(|flags| Options::declare_workload(flags));
-    let options = flags.and_then(|flags| Options::parse(flags.iter().map(String::as_str)).ok());
-    let Some(options) = options else {
+    let Some(options) = options(catalogue, name) else {
         return [name, "(invalid flags)", "", "", "", ""].map(str::to_owned);
     };
     let faults = options.nemesis.iter().filter_map(ValueEnum::to_possible_value);
@@ -70,18 +67,30 @@ fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
     ]
 }
 
+/// A challenge's options, unless its flags are invalid.
+fn options(catalogue: &Catalogue, name: &str) -> Option<Options> {
+    let flags = catalogue.flags(name, FlagsFor::Workbench { draws: false }).ok()?;
+    Options::declare_workload(&flags);
+    Options::parse(flags.iter().map(String::as_str)).ok()
+}
+
 fn details(catalogue: &Catalogue, name: &str) -> Result<String, Error> {
     let flags = catalogue.flags(name, FlagsFor::Maelstrom)?;
     let mut targets = catalogue.flags(name, FlagsFor::Workbench { draws: true })?;
     // Keep only the targets: remove `--draw` and the words in `flags`. Both lists have those words in the same order.
     let mut shared = flags.iter().peekable();
     targets.retain(|word| shared.next_if_eq(&word).is_none() && word != "--draw");
+    // Only a stage's program has the code of a custom workload, and make finds that stage.
+    let is_custom = options(catalogue, name).is_some_and(|options| options.workload.is_custom());
+    let name = quoted(name);
+    let advice = match is_custom {
+        true => format!(", in a clone:\n  make run CHALLENGE={name} BIN=PROGRAM"),
+        false => format!(":\n  workbench test --challenge {name} --bin PROGRAM"),
+    };
     Ok(format!(
-        "{}{}\n`workbench test --help` explains each flag. To judge a node:\n  \
-         workbench test --challenge {} --bin PROGRAM\n",
+        "{}{}\n`workbench test --help` explains each flag. To judge a node{advice}\n",
         wrap_flags("Flags:", &flags),
         wrap_flags("Targets:", &targets),
-        quoted(name),
     ))
 }
 

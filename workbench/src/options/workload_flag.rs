@@ -11,8 +11,8 @@ use world::workload::{AnyWorkload, Workload, WorkloadKind};
 
 use crate::custom::registry::{KnownWorkload, known};
 
-const TIP: &str = "only a program that calls workbench::simulate_with knows a workload of your own: see \"Write \
-                   your own test\" in the book";
+const TIP: &str = "for a challenge with a custom workload, use `make run CHALLENGE=NAME BIN=PROGRAM` in a clone. To \
+                   define a workload, see \"Write your own test\" in the book";
 
 /// Parses a workload's name.
 #[derive(Clone)]

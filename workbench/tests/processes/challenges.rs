@@ -27,6 +27,7 @@ crate::tests![
     no_tip_leads_to_a_destructive_command,
     the_list_has_every_challenge_and_fits_a_terminal,
     a_challenge_is_shown_with_its_flags_and_targets,
+    a_challenge_is_shown_with_a_command_that_knows_its_workload,
     a_readers_challenges_are_available_in_a_clone,
     a_challenge_with_a_stray_word_is_rejected,
     help_mentions_the_flag,
@@ -271,6 +272,16 @@ fn a_challenge_is_shown_with_its_flags_and_targets() {
             .flags(name, FlagsFor::Workbench { draws: false })
             .unwrap();
         assert!(shown.len() >= 6 && of_make.starts_with(&shown), "{text}");
+    }
+}
+
+fn a_challenge_is_shown_with_a_command_that_knows_its_workload() {
+    for (name, command) in [
+        ("counter", "workbench test --challenge counter --bin PROGRAM"),
+        ("heartbeat", "make run CHALLENGE=heartbeat BIN=PROGRAM"),
+    ] {
+        let (_, text) = workbench(&format!("challenges {name}"));
+        assert!(text.ends_with(&format!("\n  {command}\n")), "{text}");
     }
 }
 
