@@ -14,11 +14,10 @@ slow_learners() { cargo_test --package book-runs --test learners -- --ignored "$
 # Some tests print a table of processor times, so they must not overlap.
 one_at_a_time='--nocapture --test-threads 1'
 
-test_with_random_seeds() {
+test_with_random_seed() {
     seed=${WORKBENCH_SEED:-$(date +%s)}
     echo "To reproduce a failure, set WORKBENCH_SEED=$seed, and repeat this part."
-    WORKBENCH_SEED=$seed PROPTEST_RNG_SEED=$seed ${CARGO:-cargo} test --no-fail-fast \
-        --package common --package workbench --package contract-tests --tests
+    WORKBENCH_SEED=$seed PROPTEST_RNG_SEED=$seed ${CARGO:-cargo} test --no-fail-fast "$@"
 }
 
 sweep_with_network_faults() {
@@ -30,9 +29,9 @@ sweep_with_network_faults() {
 # Parts that name the same packages share their builds.
 run_part() {
     case $1 in
-    random-seeds) test_with_random_seeds ;;
+    random-seeds) test_with_random_seed --package common --package workbench --package contract-tests --tests ;;
     processes) cargo_test --package workbench --package contract-tests --test processes -- --ignored ;;
-    contract) cargo_test --package workbench --package contract-tests --test contract -- --ignored ;;
+    contract) test_with_random_seed --package workbench --package contract-tests --test contract -- --ignored nightly:: ;;
     explanations) cargo_test --package workbench --lib --test all -- --ignored $one_at_a_time ;;
     verdicts) cargo_test --package verdict-tests --package workbench-make --tests -- --ignored ;;
     correct-designs) slow_learners thousand_seeds ;;

@@ -5,11 +5,13 @@
 //! correct counterparts (`subjects.rs`) with every command, host and variation (`matrix.rs`), as a
 //! user would, and then runs each command that the output suggests.
 //!
-//! These commands run the small sample (`sample.rs`), the pairwise sample, and every combination of one subject:
+//! These commands run the small sample (`sample.rs`), the pairwise sample, the nightly sample, and every combination
+//! of one subject:
 //!
 //! ```sh
 //! cargo test -p contract-tests
 //! cargo test -p contract-tests -- --include-ignored pairwise::
+//! WORKBENCH_SEED=7 cargo test -p contract-tests -- --include-ignored nightly::
 //! cargo test -p contract-tests -- --include-ignored keys::
 //! ```
 //!
@@ -35,6 +37,7 @@ mod session;
 mod stored;
 mod subjects;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -78,6 +81,7 @@ fn run_tests() -> ExitCode {
     let (cases, make_program) = (matrix::all_cases(), sandbox::build_make_program());
     let pairwise = sample::pairwise(&cases);
     let small = sample::small(&cases, &pairwise);
+    let nightly = sample::nightly(&cases, sandbox::default_seed().parse().expect("a seed"));
     let mut cases: Vec<_> = cases.into_iter().enumerate().collect();
     // Real processes take longest, so they start first.
     cases.sort_by_key(|(_, case)| case.host == Host::Simulated);
@@ -86,9 +90,10 @@ fn run_tests() -> ExitCode {
         // Thousands of ignored tests would bury the others.
         let runs_ignored = arguments.ignored || arguments.include_ignored;
         let is_listed = if runs_ignored { !case.is_skipped() } else { is_sampled };
-        let prefix = if pairwise.contains(&index) { "pairwise::" } else { "" };
-        let trial =
-            Trial::test(format!("{prefix}{}", case.name()), move || test(case, &make_program));
+        let prefix = |sample: &BTreeSet<_>, name| if sample.contains(&index) { name } else { "" };
+        let prefixes = [prefix(&nightly, "nightly::"), prefix(&pairwise, "pairwise::")];
+        let name = prefixes.concat() + &case.name();
+        let trial = Trial::test(name, move || test(case, &make_program));
         is_listed.then(|| trial.with_ignored_flag(!is_sampled || case.is_skipped()))
     });
     let trials = trials.chain(coverage::trials()).chain([race::trial()]).collect();

@@ -1,4 +1,4 @@
-//! Two samples of the test matrix, which is too large to run for every change. A sample is a set of indices of cases.
+//! Three samples of the test matrix, which takes about ten processor hours. A sample is a set of indices of cases.
 
 use std::collections::BTreeSet;
 
@@ -21,6 +21,17 @@ pub fn small(cases: &[Case], pairwise: &BTreeSet<usize>) -> BTreeSet<usize> {
         true => cases[index].values().into_iter().enumerate().collect(),
         false => vec![],
     })
+}
+
+/// How many cases with real processes the `nightly` sample has.
+const NIGHTLY_REAL_CASES: usize = 150;
+
+/// Every simulated case, and some real cases that `seed` chooses.
+pub fn nightly(cases: &[Case], seed: u64) -> BTreeSet<usize> {
+    let (simulated, mut real): (Vec<_>, Vec<_>) =
+        (0..cases.len()).partition(|index| cases[*index].host == Host::Simulated);
+    real.shuffle(&mut StdRng::seed_from_u64(seed));
+    real.into_iter().take(NIGHTLY_REAL_CASES).chain(simulated).collect()
 }
 
 /// Some cases that together have every feature. Repeatedly takes the case that adds the most features for its cost.
