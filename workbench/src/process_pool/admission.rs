@@ -8,6 +8,8 @@
 //! - **Few nodes are starting.** A program can need a hundred times more processor time to start than to run.
 //! - **Few runs are starved of processor time.** Starved runs show that other programs are loading the machine.
 //!
+//! Without `/proc`, as on macOS, no run is measured, so the first estimates always apply.
+//!
 //! For example, suppose that the budget is 1.2 processors, and that each run really needs 0.05 processors:
 //!
 //! ```text

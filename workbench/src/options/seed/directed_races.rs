@@ -21,7 +21,7 @@ pub(super) fn draw(options: &mut Options, race: DirectedRace, seed: u64) {
     options.nemesis_interval = None;
 
     // With a limit on staleness, the nodes need less time to recover. This doesn't enforce that limit, because keys
-    // that differ are read again.
+    // that differ are read again. The other seeds enforce it.
     if let (QuietPartition | StretchedPartition, Some(millis)) =
         (race, options.workload_options.max_staleness)
     {

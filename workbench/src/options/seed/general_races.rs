@@ -71,7 +71,8 @@ fn serving_check_forbids_failures(options: &Options) -> bool {
         && !options.workload.may_elect_leader()
 }
 
-/// Replaces the checks that have deadlines with the serving check.
+/// Replaces the checks that have deadlines with the serving check. Unless `--must-serve` says who
+/// must serve, a challenge that allows no request to fail gets `every-node`, and others `cluster`.
 fn require_only_eventual_service(options: &mut Options) {
     let who = match (options.availability.take(), options.targets.max_failures.take()) {
         (Some(Availability::Total), _) | (_, Some(0)) => MustServe::EveryNode,

@@ -1,5 +1,7 @@
 //! The hottest key: the key to which the most bytes were written, across all key-value services. If `--max-key-share`
 //! sets a limit, the history records this key as an event, so that a stored run can be checked again.
+//!
+//! Only the values of successful writes before the final phase count.
 
 use serde::{Deserialize, Serialize};
 

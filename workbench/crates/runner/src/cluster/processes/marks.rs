@@ -70,6 +70,7 @@ impl Marks {
     /// Kills all marked processes, and waits until they have exited and released their locks and
     /// ports. The wait has a timeout, because a process that is stuck in the kernel may never exit.
     pub fn kill(&self) {
+        // Count polls rather than time, so that a stopped workbench doesn't use up the timeout.
         const MAX_POLLS: usize = 5000;
         self.signal_groups(Signal::KILL);
         let mut dying = vec![];

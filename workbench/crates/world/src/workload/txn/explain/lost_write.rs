@@ -1,4 +1,8 @@
 //! Recognises an anomaly whose cause is a lost write: an acknowledged append that has disappeared.
+//! This affects only the explanation's wording, and neither the finding nor the verdict.
+//!
+//! In a split brain, each side misses the other's appends. Only the appends that no later read
+//! shows are called lost, so those of the side that is read last never are.
 
 use crate::record::history::Kind;
 use crate::workload::txn::check::evidence::Evidence;
