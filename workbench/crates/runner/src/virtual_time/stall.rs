@@ -1,4 +1,6 @@
 //! Detects stalls: a node blocks the simulation's thread, so the run makes little or no progress.
+//!
+//! A stalled thread can't be killed. It keeps its memory until the command ends, but stops growing.
 
 use std::time::Duration;
 
