@@ -191,7 +191,7 @@ affected_packages() {
         # Other packages link to a stage's workload, or include it by path, because it is not part of the stage's library.
         :* | *:workbench/fuzz/* | *:*/workload.rs) echo "$all_packages" ;;
         known-bad:*) changed="$changed --invert $package" ;;
-        workbench:*.md) echo workbench book-runs ;;
+        workbench:*.md) echo workbench book-builder book-runs ;;
         *:*/tests/*) echo "$package" ;;
         book-runs:*) echo book-runs book-puzzles ;;
         *) changed="$changed --invert $package" ;;

@@ -69,7 +69,7 @@ impl Server {
 
 fn times(book: &Path) -> BTreeMap<PathBuf, SystemTime> {
     // A file that cannot be read counts as absent.
-    ["book.toml", "src", "theme"]
+    ["book.toml", "src", "theme", "../workbench/docs"]
         .into_iter()
         .map(|name| book.join(name))
         .flat_map(|path| if path.is_dir() { files(&path).unwrap_or_default() } else { vec![path] })
