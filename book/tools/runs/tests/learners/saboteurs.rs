@@ -47,8 +47,8 @@ const HEADER: [&str; 3] = ["type", "msg_id", "in_reply_to"];
 pub enum When {
     From(Duration),
     Until(Duration),
-    /// On nine requests in ten.
-    Mostly,
+    /// On all requests except one in this many. A retry counts as a request.
+    ExceptOneIn(u64),
 }
 
 #[derive(Debug, Clone)]
@@ -78,7 +78,7 @@ impl When {
         match self {
             When::From(start) => age >= start,
             When::Until(end) => age < end,
-            When::Mostly => !seen.requests.is_multiple_of(10),
+            When::ExceptOneIn(count) => !seen.requests.is_multiple_of(count),
         }
     }
 }
@@ -337,8 +337,11 @@ fn unnoticed_by_sweeps(acts: &[Act], is_chosen: impl Fn(&str) -> bool) -> String
     let mut unnoticed = String::new();
     for (name, _, server) in challenges().into_iter().filter(|(name, ..)| is_chosen(name)) {
         let options = sweep_options(&name);
-        for when in [When::Mostly, When::Until(options.time_limit - Duration::from_secs(1))] {
-            for &act in acts {
+        let late = When::Until(options.time_limit - Duration::from_secs(1));
+        for &act in acts {
+            // Here any node may send error 11, and a client tries 20 times. So most operations would still succeed.
+            let is_retried = name == "shard-raft" && matches!(act, Act::Reject { code: 11 });
+            for when in [When::ExceptOneIn(if is_retried { 100 } else { 10 }), late] {
                 let saboteur = Saboteur { act, when, kind: None, node: None };
                 let (program, _) = sabotaged(&server, Some(saboteur.clone()));
                 if super::sweep(&program, &options, super::WATCHED).is_ok() {
