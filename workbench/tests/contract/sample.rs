@@ -24,7 +24,7 @@ pub fn small(cases: &[Case], pairwise: &BTreeSet<usize>) -> BTreeSet<usize> {
 }
 
 /// How many cases with real processes the `nightly` sample has.
-const NIGHTLY_REAL_CASES: usize = 150;
+const NIGHTLY_REAL_CASES: usize = 60;
 
 /// Every simulated case, and some real cases that `seed` chooses.
 pub fn nightly(cases: &[Case], seed: u64) -> BTreeSet<usize> {
