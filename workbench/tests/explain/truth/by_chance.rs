@@ -124,10 +124,12 @@ fn explanations_of_random_bugs_under_kills_and_pauses_are_true() {
     assert!(sentences > 1_000, "{sentences} sentences");
 }
 
-/// Covers logs whose nodes disagree on an offset, and a transaction that reads its own later write.
+/// Covers logs whose nodes disagree on an offset, an overwritten log with a long common prefix, and a transaction that
+/// reads its own later write.
 #[test]
 fn explanations_of_rare_runs_are_true() {
-    for (workload, seed) in [("kafka", 46), ("kafka", 84), ("txn-rw-register", 170)] {
+    for (workload, seed) in [("kafka", 46), ("kafka", 84), ("kafka", 160), ("txn-rw-register", 170)]
+    {
         assert_eq!(search(NETWORKS, seed, 1, Some(workload)).1, [""; 0]);
     }
 }

@@ -237,11 +237,21 @@ impl Log<'_> {
         Some(writes.windows(2).any(|two| {
             two.iter().zip([(by, old, before), (node, new, at)]).all(
                 |((write, arrived), (node, value, at))| {
-                    let is_value =
-                        write.body["value"].to_string().starts_with(value.trim_end_matches('…'));
+                    let is_value = is_excerpt(value, &write.body["value"].to_string());
                     write.src == node && is_value && arrived.to_string() == at
                 },
             )
         }))
+    }
+}
+
+/// Whether `shown` is `whole`, except for the ends that it replaces with `…`.
+fn is_excerpt(shown: &str, whole: &str) -> bool {
+    let text = shown.trim_matches('…');
+    match (shown.starts_with('…'), shown.ends_with('…')) {
+        (false, false) => whole == text,
+        (false, true) => whole.starts_with(text),
+        (true, false) => whole.ends_with(text),
+        (true, true) => whole.contains(text),
     }
 }
