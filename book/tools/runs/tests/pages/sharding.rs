@@ -62,7 +62,11 @@ fn a_handover_between_groups_survives_the_death_of_a_leader() {
     assert_eq!(run.results.verdict, Verdict::Valid);
     assert!(run.journal.contains(r#""values":[7]"#), "{}", run.journal);
     let window = Window { from: Time::from_millis(1900), to: Time::from_millis(3400) };
-    keep("trace-group-handover.json", &trace(&run.window(window)));
+    // Shard 1 never moves. Without it, the six nodes fit on a phone's screen.
+    let of_shard_0 = trace(&run.window(window))
+        .replace(r#","shard 1, epoch 0":"owned""#, "")
+        .replace(r#","shard 1, epoch 0":"ask n1a""#, "");
+    keep("trace-group-handover.json", &of_shard_0);
 }
 
 #[test]
