@@ -191,7 +191,8 @@ fn shrink(session: &mut Session, seed: u64) -> Attempt {
         session.check(NoPanicNoSilence, says_why, &output, "it doesn't say that the run is valid");
         return Ok(());
     }
-    if has_only_excused_failures(session) {
+    // With `any`, only some seeds have partitions.
+    if has_only_excused_failures(session) && plan_of(session, seed)?.contains("partition") {
         let output = session.sandbox.start(&line).finish();
         // Real processes run the seed only as a scenario, in which its failed operations are excused.
         let why = match session.is_simulated() {
