@@ -356,6 +356,9 @@ impl Results {
     /// Adds the checks that would only distract from another failure. Most ask whether the run has shown anything.
     fn requiring_evidence(mut self, input: &Input, kind: RunKind) -> Results {
         if self.verdict != Verdict::Invalid {
+            // A malformed reply comes first, because it may be the reason why a client wasn't served.
+            let malformed = self.exceptions.first().filter(|_| input.strict);
+            self.add(malformed.cloned().map(MalformedReplies));
             self.add(Serving::check(input));
         }
         if self.verdict != Verdict::Invalid
@@ -364,9 +367,6 @@ impl Results {
             self.targets.retain(|target| target.name != missed.name);
             self.targets.push(missed);
             self.verdict = self.worst_verdict();
-        }
-        if self.verdict != Verdict::Invalid && input.strict {
-            self.add(self.exceptions.first().cloned().map(MalformedReplies));
         }
         if self.verdict != Verdict::Invalid && input.needs_evidence {
             self.add(InvalidLines::check(input.invalid_output));
