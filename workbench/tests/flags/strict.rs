@@ -11,6 +11,7 @@ use workbench::options::Options;
 use workbench::output::tally::Tally;
 use workbench::simulation::judge_run;
 use workbench::sweep::judge_seed;
+use world::checker::Finding;
 
 use crate::support::{assert_contains, scenario_options, unwrapped};
 
@@ -23,6 +24,10 @@ const FORGETS: u8 = 2;
 const READS_THE_PAST: u8 = 3;
 /// All nodes use the same memory.
 const SHARES: u8 = 4;
+/// Only its first ten replies have the right type.
+const MISNAMES_REPLIES: u8 = 5;
+/// Its tenth reply has the wrong type, and it rejects its twentieth request.
+const MISNAMES_ONE_REPLY: u8 = 6;
 
 /// Every value of each key.
 type Versions = BTreeMap<String, Vec<Json>>;
@@ -70,6 +75,12 @@ impl<const BUG: u8> Handler for Store<BUG> {
         let count = *self.requests.lock();
         if BUG == STOPS && count > 10 {
             return Err(Error::new(ErrorCode::Crash, "stopped"));
+        }
+        if (BUG == MISNAMES_REPLIES && count > 10) || (BUG == MISNAMES_ONE_REPLY && count == 10) {
+            return Ok(json!({"type": "done"}));
+        }
+        if BUG == MISNAMES_ONE_REPLY && count == 20 {
+            return Err(Error::new(ErrorCode::TemporarilyUnavailable, "busy"));
         }
         if BUG == FORGETS && count.is_multiple_of(10) {
             self.versions.lock().clear();
@@ -139,6 +150,28 @@ fn a_correct_store_passes() {
 fn a_server_that_has_stopped_is_invalid() {
     assert_stricter::<STOPS>("-w unique-ids", Invalid, "n0 completed no generate");
     assert_stricter::<STOPS>("-w g-counter", Invalid, "the final requests to n0 failed");
+}
+
+#[test]
+fn malformed_replies_are_reported_before_the_lack_of_service_that_they_cause() {
+    let options = "-w unique-ids --node-count 1 --time-limit 3 --rate 50".parse().unwrap();
+    let run = judge_run(Program::of::<Store<MISNAMES_REPLIES>>(), &options, 1).unwrap();
+    assert_eq!(run.results.findings(), [Finding::MALFORMED_REPLIES, Finding::NOT_SERVING]);
+}
+
+#[test]
+fn a_malformed_reply_does_not_hide_other_failed_requests() {
+    let flags = "-w g-counter --node-count 1 --time-limit 3 --rate 50 --must-serve every-node";
+    let program = Program::of::<Store<MISNAMES_ONE_REPLY>>();
+    let run = judge_run(program, &flags.parse().unwrap(), 1).unwrap();
+    assert_eq!(run.results.deciding_finding(), Some(Finding::MALFORMED_REPLIES));
+
+    let printed = unwrapped(&run.printed());
+    assert_contains(&printed, "2 failed requests, at most 0 allowed: missed");
+    let explanations: Vec<_> = printed.split("How a request to n0 failed").skip(1).collect();
+    assert_eq!(explanations.len(), 2, "{printed}");
+    assert_contains(explanations[0], "its type should be");
+    assert_contains(explanations[1], "busy");
 }
 
 #[test]

@@ -359,14 +359,7 @@ impl Results {
             // A malformed reply comes first, because it may be the reason why a client wasn't served.
             let malformed = self.exceptions.first().filter(|_| input.strict);
             self.add(malformed.cloned().map(MalformedReplies));
-            self.add(Serving::check(input));
-        }
-        if self.verdict != Verdict::Invalid
-            && let Some(missed) = serving::missed_target(input)
-        {
-            self.targets.retain(|target| target.name != missed.name);
-            self.targets.push(missed);
-            self.verdict = self.worst_verdict();
+            self.add_serving_check(input);
         }
         if self.verdict != Verdict::Invalid && input.needs_evidence {
             self.add(InvalidLines::check(input.invalid_output));
@@ -395,6 +388,17 @@ impl Results {
     pub fn had_nothing_to_judge(&self) -> bool {
         let is_vacuous = self.guarantee_findings().contains(&Finding::VACUOUS);
         self.verdict == Verdict::Unknown && (self.stats.verdict == Verdict::Unknown || is_vacuous)
+    }
+
+    /// Adds the serving check. If that passes, also adds the target that earlier failures have missed.
+    fn add_serving_check(&mut self, input: &Input) {
+        let serving = Serving::check(input);
+        let has_failed = serving.as_ref().is_some_and(|check| check.verdict() == Verdict::Invalid);
+        if !has_failed && let Some(missed) = serving::missed_target(input) {
+            self.targets.retain(|target| target.name != missed.name);
+            self.targets.push(missed);
+        }
+        self.add(serving);
     }
 
     fn add(&mut self, check: Option<impl Check + 'static>) {

@@ -68,6 +68,10 @@ impl FailureReasons {
         if !unexcused.iter().all(|failed| may_be_correct(failed)) {
             unexcused.retain(|failed| !may_be_correct(failed));
         }
+        // The check for malformed replies has its own explanation.
+        if results.guarantee_findings().contains(&Finding::MALFORMED_REPLIES) {
+            unexcused.retain(|failed| !matches!(failed.failure, Failure::Malformed { .. }));
+        }
         let is_explained = first_index(&unexcused) == first_index(&explained_finals);
         if has_too_many_failures(results) && !is_explained {
             journal.rewind()?;
