@@ -96,10 +96,10 @@ pub enum Call<'a> {
     DiscardedStderr(&'a [u8]),
     /// These bytes were written to stdout, and discarded.
     DiscardedStdout(&'a [u8]),
-    /// The process is about to abort. `observe` may then be running in a signal handler, on a small stack.
+    /// The process is about to abort, for another reason than a stack overflow.
     Abort,
-    /// The stack has overflowed while interception was [`suspended`], and the process is about to abort. Rust's message
-    /// has gone to the real stderr. `observe` runs in a signal handler, and may have interrupted any other method.
+    /// The stack has overflowed, and the process is about to abort. `observe` runs in a signal handler, on a small
+    /// stack, and may have interrupted any other method. This call is observed even while interception is [`suspended`].
     StackOverflow,
 }
 

@@ -154,7 +154,7 @@ replace! {
 #[unsafe(no_mangle)]
 extern "C" fn abort() -> ! {
     static ORIGINAL: AtomicPtr<c_void> = AtomicPtr::new(ptr::null_mut());
-    let call = if STATE.get() == State::Suspended && is_on_signal_stack() {
+    let call = if STATE.get() != State::Disabled && is_on_signal_stack() {
         STATE.set(State::Enabled);
         Call::StackOverflow
     } else {

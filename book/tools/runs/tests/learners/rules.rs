@@ -1,5 +1,8 @@
 //! The rule tests accept correct designs, and find bugs in servers whose messages differ from the stages'.
 
+use std::env;
+use std::hint::black_box;
+use std::process::Command;
 use std::sync::Arc;
 
 use book_rules::{Outcome, Subject, rules_of};
@@ -276,4 +279,34 @@ fn a_server_that_runs_away_fails_with_the_steps_so_far() {
     let outcome = rules_of("raft-election")[0].test(&subject);
     let Outcome::OtherBug(story) = outcome else { panic!("{outcome:?}") };
     assert!(story.contains("nodes start") && story.contains("n0 is asking for more"), "{story}");
+}
+
+/// A server whose `init` never stops recursing.
+struct Recursive;
+
+impl Handler for Recursive {
+    type Request = ();
+    type Response = ();
+
+    fn init(node: Node) -> Recursive {
+        if black_box(true) { black_box(Recursive::init(node)) } else { Recursive }
+    }
+
+    async fn handle(&self, (): ()) -> Result<()> {
+        Ok(())
+    }
+}
+
+#[test]
+fn a_stack_overflow_in_a_rule_test_is_explained() {
+    // The overflow ends the process, so the test runs itself as a child.
+    const IS_CHILD: &str = "OVERFLOW_THE_STACK";
+    if env::var_os(IS_CHILD).is_some() {
+        rules_of("paxos")[0].test(&Subject::of::<Recursive>());
+        return;
+    }
+    let mut child = Command::new(env::current_exe().unwrap());
+    child.arg("a_stack_overflow_in_a_rule_test_is_explained").env(IS_CHILD, "1");
+    let stderr = String::from_utf8(child.output().unwrap().stderr).unwrap();
+    assert!(stderr.contains("has overflowed its stack"), "{stderr}");
 }

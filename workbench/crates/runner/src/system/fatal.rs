@@ -76,14 +76,18 @@ impl DiscardedStderr {
         };
         let unused = rest.len();
         self.print();
-        let _ = rustix::io::write(rustix::stdio::stderr(), &buffer[..buffer.len() - unused]);
+        print_without_lock(&buffer[..buffer.len() - unused]);
     }
 
     /// Prints the kept text.
     pub fn print(&self) {
-        let start = if self.is_cut { "\n…" } else { "\n" };
-        for part in [start.as_bytes(), &self.bytes[..self.length]] {
-            let _ = rustix::io::write(rustix::stdio::stderr(), part);
-        }
+        let start = if self.is_cut { "\nThe end of the nodes' stderr output:\n…" } else { "\n" };
+        print_without_lock(start.as_bytes());
+        print_without_lock(&self.bytes[..self.length]);
     }
+}
+
+/// Writes to stderr in a way that is safe in a signal handler.
+pub fn print_without_lock(text: &[u8]) {
+    let _ = rustix::io::write(rustix::stdio::stderr(), text);
 }

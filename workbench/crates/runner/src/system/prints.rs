@@ -24,6 +24,8 @@ pub(crate) fn on_print(listener: impl Fn(usize, &[u8]) + 'static) {
     LISTENER.set(Some(Box::new(listener)));
 }
 
+/// Passes a node's output to this thread's listener.
+///
 /// Interception is suspended, because the listener takes a lock. If a node's stack overflowed there, and Rust's message
 /// about that were intercepted, the listener would wait for its own lock.
 pub(crate) fn note_print(node: usize, bytes: &[u8]) {
