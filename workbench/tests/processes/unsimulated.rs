@@ -19,6 +19,7 @@ crate::tests![
     without_interception_an_invalid_verdict_mentions_the_real_clock,
     an_existing_file_that_a_node_renames_is_kept,
     a_node_that_ends_the_process_is_explained_in_every_command,
+    a_simulated_node_has_as_much_stack_as_a_real_one,
     a_node_that_hangs_while_it_holds_stderr_is_reported,
     every_command_says_where_to_debug_a_runaway,
     the_standard_library_causes_no_warning_in_any_command,
@@ -124,7 +125,12 @@ impl Handler for UsesSystem {
                 return Ok(json!({"type": "topology_ok"}));
             }
             "large-message" => self.node.send("n0", &json!({"type": "x".repeat(2_000_000)})),
+            "deep-recursion" => {
+                fill_stack(6_000);
+                id = id_from_the_standard_library();
+            }
             "recursion" => recurse(&|| ()),
+            "timing-recursion" => recurse(&|| _ = black_box(Instant::now())),
             "logging-recursion" => recurse(&|| self.node.log("deeper")),
             "printing-recursion" => recurse(&|| eprintln!("deeper")),
             "allocation" => drop(black_box(Vec::<u8>::with_capacity(1 << 60))),
@@ -151,6 +157,16 @@ fn replace_a_snapshot_with(file: &str) -> io::Result<()> {
     snapshot(|data| fs::write(data, "0"))?;
     fs::remove_dir_all("snap")?;
     snapshot(|data| fs::rename(file, data))
+}
+
+/// Uses at least this much of the stack.
+fn fill_stack(kibibytes: usize) {
+    let mut frame = [0_u8; 1024];
+    black_box(&mut frame);
+    if kibibytes > 1 {
+        fill_stack(kibibytes - 1);
+    }
+    black_box(&mut frame);
 }
 
 /// Calls `step` at each level of an endless recursion.
@@ -329,10 +345,12 @@ fn a_node_that_ends_the_process_is_explained_in_every_command() {
     if runner::system::skip_without_interception() {
         return;
     }
+    let overflow = "A simulated node has overflowed its stack";
     for (what, cause, code) in [
-        ("recursion", "has overflowed its stack", None),
-        ("logging-recursion", "has overflowed its stack", None),
-        ("printing-recursion", "has overflowed its stack", None),
+        ("recursion", overflow, None),
+        ("logging-recursion", overflow, None),
+        ("printing-recursion", overflow, None),
+        ("timing-recursion", overflow, None),
         ("allocation", "memory allocation of", None),
         ("exit", "giving up", Some(255)),
     ] {
@@ -348,6 +366,11 @@ fn a_node_that_ends_the_process_is_explained_in_every_command() {
         let trial = output(&using(what, &format!("sweep {IDS} --faults kill")).run());
         assert!(trial.contains(cause) && !trial.contains("The seed was"), "{trial}");
     }
+}
+
+fn a_simulated_node_has_as_much_stack_as_a_real_one() {
+    let finished = using("deep-recursion", &format!("test {IDS}")).run();
+    assert_eq!(finished.code, Some(0), "{}", output(&finished));
 }
 
 fn a_node_that_hangs_while_it_holds_stderr_is_reported() {
