@@ -113,7 +113,8 @@ fn has_only_excused_failures(session: &Session) -> bool {
 fn run(session: &mut Session, seed: u64) -> Attempt {
     let seed = [("seed", seed.to_string())];
     let right = session.run(&session.line("run", "right", &seed))?;
-    session.check(NeverBlamesItsOwnActions, right.is_not_blamed(), &right.output, "it isn't valid");
+    let is_not_blamed = right.is_not_blamed(matches!(session.case.variation, Variation::Faults(_)));
+    session.check(NeverBlamesItsOwnActions, is_not_blamed, &right.output, "it isn't valid");
     let ran = session.run(&session.line("run", "wrong", &seed))?;
     let fails = ran.shows(session.case.subject.symptom);
     session.expect(CommandsAgree, fails, &ran.output, "it doesn't fail as the simulation does")?;

@@ -44,9 +44,10 @@ impl Ran {
     }
 
     /// Whether the run is valid, or is unknown because its faults happened to leave no evidence: no kill tested a
-    /// restart, or one kind of operation never succeeded.
-    pub fn is_not_blamed(&self) -> bool {
-        let is_gap = |name: &String| name == "untried-restarts" || name == "never-ok";
+    /// restart, or added faults kept one kind of operation from ever succeeding.
+    pub fn is_not_blamed(&self, has_added_faults: bool) -> bool {
+        let is_gap =
+            |name: &String| name == "untried-restarts" || (has_added_faults && name == "never-ok");
         let lacks_evidence = self
             .outcome
             .as_ref()
