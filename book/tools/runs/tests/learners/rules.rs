@@ -289,7 +289,7 @@ impl Handler for Recursive {
     type Response = ();
 
     fn init(node: Node) -> Recursive {
-        if black_box(true) { black_box(Recursive::init(node)) } else { Recursive }
+        if black_box(true) { black_box(Recursive::init(black_box(node))) } else { Recursive }
     }
 
     async fn handle(&self, (): ()) -> Result<()> {
