@@ -307,7 +307,9 @@ fn watch(session: &mut Session, seed: u64) -> Attempt {
     let output = session.interrupt(job)?;
 
     let passes = matches!(session.case.subject.symptom, Symptom::Warning(_));
-    let agrees = state["kind"].is_string() && (state["kind"] == "valid") == passes;
+    // A few short runs may happen to test no restart, and then the sweep has no verdict.
+    let must_be_valid = passes && !output.says("no run tested a restart");
+    let agrees = state["kind"].is_string() && (state["kind"] == "valid") == must_be_valid;
     session.expect(CommandsAgree, agrees, &output, &format!("its page says {}", state["kind"]))?;
     session.check(NeverBlamesItsOwnActions, is_settled, &output, "it starts again by itself");
     rules::check_symptom_is_named(session, &output);
