@@ -13,8 +13,9 @@ use workbench::sweep::judge_seed;
 
 /// An outcome as a sweep stores it.
 fn outcome(seed: u64, verdict: &str, more: &str) -> SeedOutcome {
+    let outcome = if verdict == "null" { "\"failed\"" } else { verdict };
     let line = format!(
-        "{{\"seed\":{seed},\"verdict\":{verdict},\"findings\":[],\"operations\":200,\"ok\":200,\
+        "{{\"seed\":{seed},\"outcome\":{outcome},\"verdict\":{verdict},\"findings\":[],\"operations\":200,\"ok\":200,\
          \"incomplete\":0,\"partitions\":[],{more}}}"
     );
     serde_json::from_str(&line).unwrap_or_else(|error| panic!("{line}: {error}"))
@@ -131,7 +132,7 @@ fn every_failed_cas_request_is_counted() {
 #[test]
 fn a_stage_without_any_verdict_has_no_numbers() {
     let text = text(stage("storm", vec![unfinished(1)]), stage("calm", vec![unfinished(1)]));
-    assert!(text.contains("Without verdict   1 of 1 run   1 of 1 run\n"), "{text}");
+    assert!(text.contains("Failed early      1 of 1 run   1 of 1 run\n"), "{text}");
     assert!(text.contains("Messages per op   -            -\n"), "{text}");
 }
 

@@ -2,14 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 use world::checker::{Finding, Verdict};
-use world::error::Incident;
 use world::text::{escape_control, wrap};
 use world::workload::{Explanation, Paragraph, Results};
 
+use crate::outcome::Outcome;
 use crate::output::panics::not_yet_shown;
 use crate::output::repetition::ShownText;
 use crate::output::rows::Rows;
-use crate::output::run_info::RunOutcome;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::summary::mistake_entries;
 use crate::report::page::verdict::{VerdictWords, points};
@@ -25,9 +24,8 @@ const MAX_MESSAGES: u64 = 100_000;
 /// Each text but `problem` consists of whole lines, and may be empty.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Diagnosis {
-    /// `None` if the run did not finish, unless a fault of the nodes has ended it.
-    pub verdict: Option<Verdict>,
-    /// The reason for the verdict, such as `value 0 was lost`.
+    pub outcome: Outcome,
+    /// The reason for the outcome, such as `value 0 was lost`.
     pub problem: String,
     /// The run's events.
     pub story: String,
@@ -46,8 +44,8 @@ impl Diagnosis {
         let results = run.results.as_ref();
 
         let paragraph = explanation.paragraphs(&info.partitions).next();
-        let why = match (&info.outcome, &paragraph) {
-            (RunOutcome::NoVerdict(error), _) => format!("{}\n", escape_control(error)),
+        let why = match (&info.error, &paragraph) {
+            (Some(error), _) => format!("{}\n", escape_control(error)),
             (_, Some(paragraph)) => paragraph.wrapped().trim_start().to_owned(),
             (_, None) => results.map(failed_check).unwrap_or_default(),
         };
@@ -62,9 +60,7 @@ impl Diagnosis {
 
         let problem = paragraph.map_or_else(|| first_problem(run), |first| statement(run, &first));
         Diagnosis {
-            verdict: results
-                .map(|results| results.verdict)
-                .or(verdict_after(info.incident.as_ref())),
+            outcome: info.outcome,
             problem: escape_control(&problem).into_owned(),
             story,
             why,
@@ -74,20 +70,15 @@ impl Diagnosis {
     }
 
     /// What a sweep knows about a run that isn't executed again.
-    pub fn of_outcome(outcome: &SeedOutcome) -> Diagnosis {
-        let error = outcome.error.as_ref().map(|error| format!("{}\n", escape_control(error)));
+    pub fn of_seed(run: &SeedOutcome) -> Diagnosis {
+        let error = run.error.as_ref().map(|error| format!("{}\n", escape_control(error)));
         Diagnosis {
-            verdict: outcome.verdict.or(verdict_after(outcome.incident.as_ref())),
-            problem: outcome.reason(),
+            outcome: run.outcome,
+            problem: run.reason(),
             why: error.unwrap_or_default(),
             ..Diagnosis::default()
         }
     }
-}
-
-/// A crash or a storm fails a challenge, as an invalid run does.
-fn verdict_after(incident: Option<&Incident>) -> Option<Verdict> {
-    incident?.proves_fault().then_some(Verdict::Invalid)
 }
 
 fn is_decided_by(run: &FinishedRun, finding: Finding) -> bool {

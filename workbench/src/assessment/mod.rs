@@ -32,7 +32,7 @@ use std::time::Duration;
 use runner::system::fatal_seed;
 use tokio::time::Instant;
 use workbench_make::latest_failure;
-use world::error::Error;
+use world::error::{Error, IncidentKind};
 use world::text::wrap;
 
 pub use self::diagnosis::Diagnosis;
@@ -44,6 +44,7 @@ pub use self::unmet::{FirstFailure, Unmet};
 use crate::checkpoint::{self, Checkpoint, CheckpointKind};
 use crate::options::Options;
 use crate::options::jobs::Jobs;
+use crate::outcome::Outcome;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::stricter::{fails_strict_check, finding_note, notes_on_seed};
 use crate::output::tally::Tally;
@@ -165,7 +166,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
                 AssessmentPart::Sweep(indices) => self.run_sweep(indices, swept).await?,
             };
             match unmet {
-                Some(unmet) if unmet.proves_fault() || unmet.is_unfinished_run() => {
+                Some(unmet) if unmet.outcome().is_failed() || unmet.is_unfinished_run() => {
                     return Ok(Err(unmet));
                 }
                 _ => undecided = undecided.or(unmet),
@@ -177,7 +178,9 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         self.progress.doing("no run failed; running any rule tests");
         let rules = self.run_rule_tests().await?;
         Ok(match undecided.or(no_evidence) {
-            Some(unmet) if !rules.as_ref().is_err_and(Unmet::proves_fault) => Err(unmet),
+            Some(unmet) if !rules.as_ref().is_err_and(|rules| rules.outcome().is_failed()) => {
+                Err(unmet)
+            }
             _ => rules,
         })
     }
@@ -242,12 +245,12 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
                 seed.map(|seed| self.reproduce_checkpoint(checkpoint, seed)),
             )));
         }
-        let Some(outcome) = search.worst else {
+        let Some(run) = search.worst else {
             self.progress.checkpoint_is_reached(&title);
             return Ok(None);
         };
         let missed = Some(MissedCheckpoint { label, checkpoint: checkpoint.clone() });
-        Ok(Some(Unmet::Run(Box::new(FirstFailure { outcome, missed }))))
+        Ok(Some(Unmet::Run(Box::new(FirstFailure { run, missed }))))
     }
 
     /// Judges the seeds at these `indices` of the sweep, until one fails.
@@ -297,7 +300,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         if is_first_alone && swept.tally.numbers().valid == 1 {
             self.progress.first_seed_is_valid().await?;
         }
-        Ok(search.worst.map(|outcome| Unmet::Run(Box::new(FirstFailure { outcome, missed: None }))))
+        Ok(search.worst.map(|run| Unmet::Run(Box::new(FirstFailure { run, missed: None }))))
     }
 
     async fn run_rule_tests(&self) -> Result<Result<String, Unmet>, Error> {
@@ -326,19 +329,19 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
 
     /// Says if Maelstrom doesn't check the run's finding. A checkpoint has requirements of its own, so it gets this note
     /// only if `--strict=false` would help.
-    fn finding_note(&self, FirstFailure { outcome, missed }: &FirstFailure) -> Option<String> {
-        if missed.is_some() && !fails_strict_check(outcome) {
+    fn finding_note(&self, FirstFailure { run, missed }: &FirstFailure) -> Option<String> {
+        if missed.is_some() && !fails_strict_check(run) {
             return None;
         }
         let options = Options::parse(self.requirements.flags.iter().map(String::as_str)).ok()?;
-        finding_note(&options, outcome)
+        finding_note(&options, run)
     }
 
     /// Lines that say why Maelstrom may pass a server that fails this run.
-    pub fn notes(&self, run @ FirstFailure { outcome, missed }: &FirstFailure) -> String {
+    pub fn notes(&self, first @ FirstFailure { run, missed }: &FirstFailure) -> String {
         if missed.is_some() {
             return self
-                .finding_note(run)
+                .finding_note(first)
                 .map_or(CHECKPOINT_NOTE.to_owned(), |note| wrap("", "", &note));
         }
         let Ok(mut options) = Options::parse(self.requirements.flags.iter().map(String::as_str))
@@ -348,7 +351,7 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
         if let Assessed::Program(..) = self.requirements.subject {
             options = options.for_processes();
         }
-        notes_on_seed(&options, outcome).iter().map(|note| wrap("", "", note)).collect()
+        notes_on_seed(&options, run).iter().map(|note| wrap("", "", note)).collect()
     }
 
     /// The warnings about a sweep in which no run has failed.
@@ -377,13 +380,13 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
             text += &warnings;
         }
         // A withheld verdict explains itself, and the same seed may not show it again.
-        if let Unmet::Run(run) = unmet
-            && run.outcome.withheld_reason().is_none()
+        if let Unmet::Run(first) = unmet
+            && first.run.withheld_reason().is_none()
         {
-            let command = self.reproduce_run(run);
-            text += &format!("{}To see why: {command}\n", self.notes(run));
-            text += &runaway_advice(&run.outcome, &command);
-            if let Some(broken) = self.find_broken_rule(run).await? {
+            let command = self.reproduce_run(first);
+            text += &format!("{}To see why: {command}\n", self.notes(first));
+            text += &runaway_advice(&first.run, &command);
+            if let Some(broken) = self.find_broken_rule(first).await? {
                 text += &format!("\nA rule test fails too, which may be the cause.\n\n{broken}");
             }
         }
@@ -399,13 +402,13 @@ struct FaultSearch {
 
 impl FaultSearch {
     /// Returns `Break` if the search is over. No run can follow a runaway, which has ended its program.
-    fn add(&mut self, outcome: &SeedOutcome) -> ControlFlow<()> {
-        if outcome.proves_fault() || outcome.is_runaway() {
-            self.worst = Some(outcome.clone());
+    fn add(&mut self, run: &SeedOutcome) -> ControlFlow<()> {
+        if run.outcome.is_failed() || run.is_runaway() {
+            self.worst = Some(run.clone());
             return ControlFlow::Break(());
         }
-        if outcome.is_undecided() {
-            self.worst.get_or_insert_with(|| outcome.clone());
+        if run.counts_against() {
+            self.worst.get_or_insert_with(|| run.clone());
         }
         ControlFlow::Continue(())
     }
@@ -413,6 +416,9 @@ impl FaultSearch {
 
 /// `command` reproduces the run in which a simulated node has ended the program, if one has.
 fn unfinished(part: String, exit: EarlyExit, command: Option<String>) -> Unmet {
-    let is_caused_by_nodes = exit.has_failed_set_up || command.is_some();
-    Unmet::Unfinished { part, output: exit.output, command, is_caused_by_nodes }
+    let incident = match exit.has_failed_set_up {
+        true => Some(IncidentKind::FailedSetUp),
+        false => command.is_some().then_some(IncidentKind::Exit),
+    };
+    Unmet::Unfinished { part, output: exit.output, command, outcome: Outcome::new(None, incident) }
 }

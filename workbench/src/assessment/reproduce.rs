@@ -62,10 +62,10 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
     }
 
     /// The command that reproduces and explains a failing run.
-    pub fn reproduce_run(&self, FirstFailure { outcome, missed }: &FirstFailure) -> String {
+    pub fn reproduce_run(&self, FirstFailure { run, missed }: &FirstFailure) -> String {
         match missed {
-            Some(missed) => self.reproduce_checkpoint(&missed.checkpoint, outcome.seed),
-            None => self.reproduce(outcome.seed),
+            Some(missed) => self.reproduce_checkpoint(&missed.checkpoint, run.seed),
+            None => self.reproduce(run.seed),
         }
     }
 

@@ -337,7 +337,7 @@ impl Requirements {
     /// A sentence for a server that doesn't meet its challenge.
     pub fn describe_unmet(&self, unmet: &Unmet) -> String {
         let challenge = self.challenge_in_words().unwrap_or("its challenge");
-        let verb = if unmet.proves_fault() { "fails" } else { "has no verdict for" };
+        let verb = if unmet.outcome().is_failed() { "fails" } else { "has no verdict for" };
         format!("{} {verb} {challenge}.", self.subject.name())
     }
 

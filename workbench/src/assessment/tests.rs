@@ -15,6 +15,7 @@ impl Tester for Scripted {
     ) -> Result<SweepEnd, Error> {
         let outcome = |seed| SeedOutcome {
             seed,
+            outcome: self.0[seed as usize - 1].into(),
             verdict: Some(self.0[seed as usize - 1]),
             ..SeedOutcome::default()
         };

@@ -5,6 +5,7 @@ use world::checker::Finding;
 
 use super::diagnosis::Diagnosis;
 use crate::checkpoint::{Checkpoint, CheckpointKind};
+use crate::outcome::{Doubt, Fault, Outcome};
 use crate::output::seed_outcome::SeedOutcome;
 
 pub enum Unmet {
@@ -14,7 +15,7 @@ pub enum Unmet {
         output: String,
         /// The command that reproduces the run, if a node ended the program.
         command: Option<String>,
-        is_caused_by_nodes: bool,
+        outcome: Outcome,
     },
     Run(Box<FirstFailure>),
     /// All runs are valid, but they have shown too little. The text says what is missing.
@@ -28,7 +29,7 @@ pub enum Unmet {
 
 /// The first run of a checkpoint, or of the sweep, that proves a fault. If there is none, the first undecided run.
 pub struct FirstFailure {
-    pub outcome: SeedOutcome,
+    pub run: SeedOutcome,
     /// `None` for a run of the sweep.
     pub missed: Option<MissedCheckpoint>,
 }
@@ -44,21 +45,21 @@ impl FirstFailure {
     pub fn origin(&self) -> String {
         match &self.missed {
             Some(missed) => format!("checkpoint {}", missed.label),
-            None => format!("seed {}", self.outcome.seed),
+            None => format!("seed {}", self.run.seed),
         }
     }
 
     pub fn is_shrinkable(&self) -> bool {
         match self.missed {
-            Some(_) => self.outcome.is_shrinkable_checkpoint(),
-            None => self.outcome.is_shrinkable(),
+            Some(_) => self.run.is_shrinkable_checkpoint(),
+            None => self.run.is_shrinkable(),
         }
     }
 
     pub fn headline(&self) -> String {
-        let verdict = self.outcome.headline();
+        let verdict = self.run.headline();
         match &self.missed {
-            Some(missed) if self.outcome.is_undecided() => {
+            Some(missed) if !self.run.outcome.is_failed() => {
                 format!("Checkpoint {} could not be judged. {verdict}", missed.label)
             }
             Some(missed) => format!("Checkpoint {} is not reached. {verdict}", missed.label),
@@ -70,18 +71,18 @@ impl FirstFailure {
     /// probably hang too. And a server that misses a step is unfinished, so it breaks unrelated rules. But if
     /// nodes contradict each other, a broken rule is the likely cause.
     pub(super) fn suggests_broken_rule(&self) -> bool {
-        let has_conflict = self.outcome.is_decided_by(Finding::CONFLICTING_CLAIMS);
+        let has_conflict = self.run.is_decided_by(Finding::CONFLICTING_CLAIMS);
         let is_step = self
             .missed
             .as_ref()
             .is_some_and(|missed| missed.checkpoint.kind == CheckpointKind::Step);
-        self.outcome.proves_fault() && !self.outcome.is_endless && (!is_step || has_conflict)
+        self.run.outcome.is_failed() && !self.run.is_endless && (!is_step || has_conflict)
     }
 
     /// The lines that follow the headline, which has only the first line of an error.
     fn details(&self) -> String {
-        let outcome = &self.outcome;
-        if let Some((_, rest)) = Diagnosis::of_outcome(outcome).why.split_once('\n') {
+        let outcome = &self.run;
+        if let Some((_, rest)) = Diagnosis::of_seed(outcome).why.split_once('\n') {
             return rest.to_owned();
         }
         // The book lists failures under these names. A headline without details already has the name.
@@ -102,15 +103,14 @@ impl FirstFailure {
 }
 
 impl Unmet {
-    /// Whether the server *fails* its challenge. Otherwise it has no verdict.
-    pub fn proves_fault(&self) -> bool {
+    /// Whether the server *fails* its challenge, or has no verdict. The result is never `Passed`.
+    pub fn outcome(&self) -> Outcome {
         match self {
-            Unmet::Unfinished { is_caused_by_nodes, .. } => *is_caused_by_nodes,
-            Unmet::Run(run) => run.outcome.proves_fault(),
-            Unmet::BrokenRule(_) => true,
-            Unmet::NoEvidence(_) | Unmet::RuleTestsDoNotCompile(_) | Unmet::UntestedRules(_) => {
-                false
-            }
+            Unmet::Unfinished { outcome, .. } => *outcome,
+            Unmet::Run(first) => first.run.outcome,
+            Unmet::BrokenRule(_) => Outcome::Failed(Fault::Invalid),
+            Unmet::NoEvidence(_) | Unmet::UntestedRules(_) => Outcome::Undecided(Doubt::Unknown),
+            Unmet::RuleTestsDoNotCompile(_) => Outcome::Undecided(Doubt::NoVerdict),
         }
     }
 
@@ -118,7 +118,7 @@ impl Unmet {
     pub fn is_unfinished_run(&self) -> bool {
         match self {
             Unmet::Unfinished { .. } => true,
-            Unmet::Run(run) => run.outcome.is_endless,
+            Unmet::Run(first) => first.run.is_endless,
             _ => false,
         }
     }

@@ -128,7 +128,7 @@ impl ChallengeArguments {
 }
 
 fn exit_status(unmet: &Unmet) -> u8 {
-    match (unmet.proves_fault(), unmet.is_unfinished_run()) {
+    match (unmet.outcome().is_failed(), unmet.is_unfinished_run()) {
         (true, false) => Verdict::Invalid.exit_status(),
         (true, true) => UNFINISHED_RUN,
         (false, false) => Verdict::Unknown.exit_status(),

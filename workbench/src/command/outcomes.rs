@@ -94,7 +94,7 @@ fn print_real(sweep: &Sweep, pool: &ProcessPool, stdout: &OwnStdout) -> Result<u
         if let Some(error) = &outcome.error
             && !pool.has_started()
         {
-            if !outcome.proves_fault() {
+            if !outcome.outcome.is_failed() {
                 return Err(Error::Usage(error.clone()));
             }
             print_stderr(error);

@@ -53,6 +53,7 @@ impl TestArguments {
         let node = program.command();
         let first = options.seed_or_random();
         let mut series = RunSeries::default();
+        let mut is_interrupted = false;
         for seed in (0..test_count).map_while(|number| first.checked_add(number)) {
             options.seed = Some(seed);
             let console = Arc::new(Console::with_progress(terminal));
@@ -68,8 +69,9 @@ impl TestArguments {
             let ended = prepared.run(&mut ctrl_c, watchdog, start, host).await;
             print_hint(&options.store, &options.prune());
             ended.suggest_shrinking(&options, seed);
-            series.add(seed, ended.status);
-            if ended.status == Error::Interrupted.exit_status() {
+            series.add(seed, ended.outcome, ended.status);
+            is_interrupted = ended.status == Error::Interrupted.exit_status();
+            if is_interrupted {
                 break;
             }
         }
@@ -77,7 +79,7 @@ impl TestArguments {
             // If stdout is closed, the exit status still reports the result.
             let _ = print(&format!("\n{series}\n"));
         }
-        Ok(series.worst())
+        Ok(if is_interrupted { Error::Interrupted.exit_status() } else { series.worst() })
     }
 }
 

@@ -67,11 +67,11 @@ pub struct LabRun {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LabVerdict {
-    /// `valid`, `invalid`, `unknown` or `none`.
+    /// The class of the outcome's sign: `valid`, `invalid`, `unknown` or `none`.
     pub kind: String,
     /// Sentences that explain the verdict, starting with the headline.
     pub points: Vec<String>,
-    /// If an error prevented a verdict, the error's text without its first line.
+    /// If an error has ended the run, the error's text without its first line.
     pub details: String,
 }
 

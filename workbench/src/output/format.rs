@@ -21,10 +21,12 @@ pub(super) enum Format {
     V1 = 1,
     /// Every run stores how it was judged, its race, and the incident that ended it.
     V2 = 2,
+    /// Every run stores its outcome. Before, a run that its nodes had ended was stored as having no verdict.
+    V3 = 3,
 }
 
 impl Format {
-    pub const CURRENT: Format = Format::V2;
+    pub const CURRENT: Format = Format::V3;
 
     /// The format of the run or the sweep in `store`. Fails if a newer release has written it.
     pub fn of(store: &Store) -> Result<Format, Error> {
@@ -40,6 +42,7 @@ impl Format {
         let current = Format::CURRENT as u64;
         match number.as_u64() {
             Some(2) => Ok(Format::V2),
+            Some(3) => Ok(Format::V3),
             Some(number) if number > current => Err(Error::Usage(format!(
                 "{} has format {number}, but this workbench reads only formats up to {current}. Upgrade the \
                  workbench to open it: in a clone, run `git pull`",

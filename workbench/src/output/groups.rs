@@ -138,7 +138,7 @@ impl RunGroups {
             with,
             runs: 0,
             first: outcome.seed,
-            is_undecided: outcome.is_undecided(),
+            is_undecided: !outcome.outcome.is_failed(),
             details: details(),
         };
         let group = self.failed.entry(key).or_insert_with(first);
@@ -292,8 +292,8 @@ mod tests {
         let mut groups = RunGroups::default();
         let mut warnings_after = |findings: &[&str]| {
             let findings = findings.iter().map(|name| (*name).to_owned().into()).collect();
-            let verdict = Some(world::checker::Verdict::Valid);
-            groups.add(&SeedOutcome { verdict, findings, ..SeedOutcome::default() });
+            let outcome = crate::outcome::Outcome::Passed;
+            groups.add(&SeedOutcome { outcome, findings, ..SeedOutcome::default() });
             groups.warned().len()
         };
         assert_eq!(warnings_after(&["untested", "unmeasured-key-share"]), 1);

@@ -10,6 +10,7 @@ use world::workload::{Explanation, Results};
 use super::rows::Rows;
 use super::run_info::RunInfo;
 use super::summary::{outage_entry, summary};
+use crate::outcome::Outcome;
 use crate::output::stricter::notes_on_run;
 
 /// Renders the summary, with the extra `rows`. `store` and `report` are the paths to print, and `style` colours the verdict.
@@ -39,7 +40,7 @@ pub(crate) fn render_summary(
     )
 }
 
-/// Renders a sentence that says where the run and its report are stored. It is printed when a run has no verdict.
+/// Renders a sentence that says where the run and its report are stored. It is printed when a run wasn't checked.
 pub fn render_places(store: &Path, report: Option<&str>) -> String {
     let report = report.map_or_else(String::new, |report| format!("; its report is {report}"));
     format!("The record is in {}{report}", store.display())
@@ -47,6 +48,6 @@ pub fn render_places(store: &Path, report: Option<&str>) -> String {
 
 /// Renders the error that has ended a run, and says whether that is a failure.
 pub fn render_no_verdict(error: &Error, seed: u64) -> String {
-    let outcome = if error.proves_fault() { "The run failed" } else { "No verdict" };
+    let outcome = if Outcome::from(error).is_failed() { "The run failed" } else { "No verdict" };
     format!("{error}\n\n{outcome}. The seed was {seed}.")
 }

@@ -19,6 +19,7 @@ use super::logged_error::LoggedError;
 use super::panics::panics_in_activity;
 use super::{stored_workload, upgrade};
 use crate::options::{JudgedAs, NamedRace, Options};
+use crate::outcome::Outcome;
 use crate::store::{RUN, Store};
 
 /// The contents of `run.json`.
@@ -52,8 +53,11 @@ pub struct RunInfo {
     #[serde(default)]
     pub workload_options: WorkloadOptions,
     /// How the run ended.
-    pub outcome: RunOutcome,
-    /// What the nodes did, if they have ended the run without a verdict.
+    pub outcome: Outcome,
+    /// The error that has kept the run from being checked, if there was one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+    /// What the nodes did, if they have caused the `error`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub incident: Option<Incident>,
     /// Warnings that the verdict may be misleading. Each is a sentence or two.
@@ -83,20 +87,6 @@ pub struct RunInfo {
     pub race: Option<NamedRace>,
 }
 
-/// How a run ended.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum RunOutcome {
-    /// All checks passed.
-    Valid,
-    /// A check failed.
-    Invalid,
-    /// The checks were inconclusive.
-    Unknown,
-    /// The error that prevented a verdict.
-    NoVerdict(String),
-}
-
 impl RunInfo {
     /// Describes the run with these `options` and this `seed`.
     pub fn new(
@@ -117,7 +107,8 @@ impl RunInfo {
             must_test_restart: options.must_test_restart(),
             targets: options.targets,
             workload_options: options.workload_options.clone(),
-            outcome: RunOutcome::of(ending),
+            outcome: ending.map_or_else(Outcome::from, Outcome::from),
+            error: ending.err().map(Error::to_string),
             incident: ending.err().and_then(Error::incident),
             caveats: vec![],
             panics: panics_in_activity(
@@ -152,12 +143,7 @@ impl RunInfo {
 
     /// Says that today's checks disagree with the stored verdict, if their `verdict` does.
     pub(crate) fn change_of_verdict(&self, verdict: Verdict) -> Option<String> {
-        let stored = match self.outcome {
-            RunOutcome::Valid => Verdict::Valid,
-            RunOutcome::Invalid => Verdict::Invalid,
-            RunOutcome::Unknown => Verdict::Unknown,
-            RunOutcome::NoVerdict(_) => return None,
-        };
+        let stored = self.outcome.verdict()?;
         (stored != verdict).then(|| {
             let (stored, now) = (stored.name(), verdict.name());
             format!("The verdict has changed: the run was stored as {stored}, but today's checks say {now}.")
@@ -202,25 +188,6 @@ impl RunInfo {
             must_test_restart: self.must_test_restart,
             targets: self.targets,
             options: &self.workload_options,
-        }
-    }
-}
-
-impl RunOutcome {
-    pub(crate) fn of(ending: Result<Verdict, &Error>) -> RunOutcome {
-        match ending {
-            Ok(verdict) => verdict.into(),
-            Err(error) => RunOutcome::NoVerdict(error.to_string()),
-        }
-    }
-}
-
-impl From<Verdict> for RunOutcome {
-    fn from(verdict: Verdict) -> RunOutcome {
-        match verdict {
-            Verdict::Valid => RunOutcome::Valid,
-            Verdict::Invalid => RunOutcome::Invalid,
-            Verdict::Unknown => RunOutcome::Unknown,
         }
     }
 }

@@ -10,13 +10,16 @@ use world::text::{counted, escape_control};
 use world::time::Time;
 
 use super::labels::{Label, RunMark, SeedFailure};
+use crate::outcome::{Doubt, Outcome};
 
 /// How the run of one seed ended: a line of `runs.jsonl`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct SeedOutcome {
     /// The seed.
     pub seed: u64,
-    /// The verdict; none if the run did not finish.
+    /// Whether the run has passed, has failed or is undecided.
+    pub outcome: Outcome,
+    /// The checkers' verdict; none if the run did not finish.
     pub verdict: Option<Verdict>,
     /// Why the run did not finish.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -134,7 +137,7 @@ impl SeedOutcome {
 
     /// Whether the run is valid.
     pub fn is_valid(&self) -> bool {
-        self.verdict == Some(Verdict::Valid)
+        self.outcome == Outcome::Passed
     }
 
     /// Whether the run was checked. The statistics of an unchecked run are meaningless.
@@ -145,17 +148,6 @@ impl SeedOutcome {
     /// Whether the run has statistics about broadcast values. That needs a verdict and at least one value.
     pub fn has_values(&self) -> bool {
         self.verdict.is_some() && self.values > 0
-    }
-
-    /// Whether the run is invalid, or was ended by a fault of its nodes.
-    pub fn proves_fault(&self) -> bool {
-        self.verdict == Some(Verdict::Invalid)
-            || self.incident.as_ref().is_some_and(Incident::proves_fault)
-    }
-
-    /// Whether the run keeps its sweep from passing, although it hasn't failed.
-    pub(crate) fn is_undecided(&self) -> bool {
-        self.counts_against() && !self.proves_fault()
     }
 
     /// Why the run's verdict is withheld, if it is.
@@ -186,7 +178,7 @@ impl SeedOutcome {
     }
 
     pub(crate) fn is_shrinkable(&self) -> bool {
-        self.proves_fault() && self.why_not_shrinkable().is_none()
+        self.outcome.is_failed() && self.why_not_shrinkable().is_none()
     }
 
     /// Whether this run is shrunk if it is a checkpoint's. How many requests must succeed in a checkpoint depends on
@@ -207,19 +199,20 @@ impl SeedOutcome {
         if self.is_shrinkable() {
             2 + u8::from(self.has_violation())
         } else {
-            self.proves_fault().into()
+            self.outcome.is_failed().into()
         }
     }
 
     /// The reason why this failing run can't be shrunk, or `None` if it can.
     pub(crate) fn why_not_shrinkable(&self) -> Option<&'static str> {
-        match (self.verdict, &self.failure) {
+        match self.outcome {
             _ if self.is_runaway() => {
                 Some("each attempt to shrink this run would take too much time or memory")
             }
-            (Some(Verdict::Unknown), _) => Some("a run whose verdict is unknown can't be shrunk"),
-            (_, Some(SeedFailure::Withheld(_))) => Some("a run without a verdict can't be shrunk"),
-            (_, None) => Some("the run ended for a reason that says nothing about the nodes"),
+            Outcome::Undecided(Doubt::Unknown) => {
+                Some("a run whose verdict is unknown can't be shrunk")
+            }
+            Outcome::Undecided(Doubt::NoVerdict) => Some("a run without a verdict can't be shrunk"),
             _ if self.is_decided_by(Finding::MISSED_TARGETS) => {
                 Some("targets apply to a whole run, so a run that misses one is not shrunk")
             }
@@ -229,12 +222,10 @@ impl SeedOutcome {
 
     /// A one-line summary, such as `Seed 1 is invalid: 16 of 110 values lost.`
     pub(crate) fn headline(&self) -> String {
-        let ended = match self.verdict {
-            Some(Verdict::Valid) => "is valid".to_owned(),
-            Some(verdict) => format!("is {}: {}", verdict.name(), self.reason()),
-            None if self.proves_fault() => format!("ended early: {}", self.reason()),
-            None => format!("has no verdict: {}", self.reason()),
-        };
+        let mut ended = self.outcome.predicate().to_owned();
+        if !self.is_valid() {
+            ended += &format!(": {}", self.reason());
+        }
         format!("Seed {} {}.", self.seed, ended.trim_end_matches('.'))
     }
 
@@ -246,7 +237,7 @@ impl SeedOutcome {
         if let Some(violation) = &self.violation {
             return escape_control(violation).into_owned();
         }
-        if self.verdict == Some(Verdict::Unknown) && self.finding_names().is_empty() {
+        if self.outcome == Outcome::Undecided(Doubt::Unknown) && self.finding_names().is_empty() {
             return "the checks were inconclusive".to_owned();
         }
 
@@ -288,6 +279,7 @@ mod tests {
 
     fn failed(verdict: Verdict, findings: &[&str]) -> SeedOutcome {
         SeedOutcome {
+            outcome: verdict.into(),
             verdict: Some(verdict),
             failure: (verdict == Verdict::Invalid).then(|| findings[0].to_owned().into()),
             findings: findings.iter().map(|name| (*name).to_owned().into()).collect(),
@@ -304,7 +296,7 @@ mod tests {
 
     #[test]
     fn an_unknown_run_without_findings_has_a_reason() {
-        let outcome = SeedOutcome { verdict: Some(Verdict::Unknown), ..SeedOutcome::default() };
+        let outcome = SeedOutcome { outcome: Verdict::Unknown.into(), ..SeedOutcome::default() };
         assert_eq!(outcome.headline(), "Seed 0 is unknown: the checks were inconclusive.");
     }
 

@@ -9,9 +9,10 @@ use std::collections::BTreeMap;
 use world::checker::{CheckedBy, Class, Finding, KnownFinding};
 use world::workload::{Results, WorkloadKind, WorkloadOptions};
 
-use super::run_info::{RunInfo, RunOutcome};
+use super::run_info::RunInfo;
 use super::seed_outcome::SeedOutcome;
 use crate::options::{NamedRace, Options};
+use crate::outcome::Outcome;
 
 pub(crate) type NotesBySeed = BTreeMap<u64, Vec<String>>;
 
@@ -88,7 +89,7 @@ impl FailedRun<'_> {
 
 /// The notes on a single run. `results` is `None` if it has no verdict.
 pub(crate) fn notes_on_run(info: &RunInfo, results: Option<&Results>) -> Vec<String> {
-    if info.outcome == RunOutcome::Valid {
+    if info.outcome == Outcome::Passed {
         return vec![];
     }
     let findings = results.map(Results::findings).unwrap_or_default();
@@ -162,6 +163,7 @@ mod tests {
     fn notes(flags: &str, seed: u64, findings: &[&str]) -> String {
         let outcome = SeedOutcome {
             seed,
+            outcome: Verdict::Invalid.into(),
             verdict: Some(Verdict::Invalid),
             failure: Some(SeedFailure::from(findings[0].to_owned())),
             findings: findings.iter().map(|name| Label::from((*name).to_owned())).collect(),

@@ -7,6 +7,7 @@ use world::checker::{Finding, at_points};
 use world::text::counted;
 
 use super::labels::RunMark;
+use crate::outcome::{Doubt, Fault, Outcome};
 
 /// Faults can keep a correct cluster from serving in many runs, but it must serve in at least one run of this many.
 const RUNS_PER_SERVED_RUN: u64 = 25;
@@ -28,11 +29,11 @@ pub struct SweepNumbers {
     pub invalid: u64,
     /// How many runs were inconclusive.
     pub unknown: u64,
-    /// How many runs did not finish.
+    /// How many runs have no verdict.
     pub no_verdict: u64,
-    /// How many of the unknown and unfinished runs keep the sweep from passing, although they prove no fault.
+    /// How many runs were ended by their nodes.
     #[serde(default)]
-    pub undecided: u64,
+    pub failed_early: u64,
     /// How many values were lost, over all runs.
     pub lost: u64,
     /// How many runs had each finding or mark, keyed by its name.
@@ -64,14 +65,52 @@ pub struct Spread {
 }
 
 impl SweepNumbers {
-    /// How many runs keep the sweep from passing.
-    pub fn not_passed(&self) -> u64 {
-        self.runs.saturating_sub(self.valid).saturating_sub(self.unjudged())
+    /// How many runs have this outcome.
+    pub fn count(&self, outcome: Outcome) -> u64 {
+        match outcome {
+            Outcome::Passed => self.valid,
+            Outcome::Undecided(Doubt::Unknown) => self.unknown,
+            Outcome::Undecided(Doubt::NoVerdict) => self.no_verdict,
+            Outcome::Failed(Fault::Invalid) => self.invalid,
+            Outcome::Failed(Fault::EndedRun) => self.failed_early,
+        }
     }
 
-    /// How many runs prove a fault of the nodes.
+    /// Counts the runs with each of these `outcomes`, as in `14 valid, 86 invalid`. Omits a count of zero.
+    pub(crate) fn counts_in_words(&self, outcomes: &[Outcome]) -> String {
+        let mut counts = vec![];
+        for &outcome in outcomes {
+            if let count @ 1.. = self.count(outcome) {
+                counts.push(format!("{count} {}", outcome.name()));
+            }
+        }
+        counts.join(", ")
+    }
+
+    /// The outcome of the worst run. A run that happened to have nothing to judge is ignored, but the runs together must
+    /// have shown enough.
+    pub fn outcome(&self) -> Outcome {
+        let worst = Outcome::ALL.into_iter().rfind(|outcome| self.count(*outcome) > 0);
+        match worst {
+            Some(worst) if self.not_passed() > 0 => worst,
+            _ if self.missing_evidence().is_some() => Outcome::Undecided(Doubt::Unknown),
+            _ => Outcome::Passed,
+        }
+    }
+
+    /// How many runs keep the sweep from passing.
+    pub fn not_passed(&self) -> u64 {
+        self.failed().saturating_add(self.undecided())
+    }
+
+    /// How many runs have failed.
     pub fn failed(&self) -> u64 {
-        self.not_passed().saturating_sub(self.undecided)
+        self.invalid.saturating_add(self.failed_early)
+    }
+
+    /// How many runs keep the sweep from passing, although they haven't failed.
+    fn undecided(&self) -> u64 {
+        self.unknown.saturating_sub(self.unjudged()).saturating_add(self.no_verdict)
     }
 
     /// How many of the unknown runs had nothing to judge.
@@ -81,12 +120,12 @@ impl SweepNumbers {
 
     /// Explains why the sweep's verdict is unknown although none of its runs has failed, if that is so.
     pub(crate) fn missing_evidence(&self) -> Option<String> {
+        if self.not_passed() > 0 {
+            return None;
+        }
         let count = |name: &str| self.findings.get(name).copied().unwrap_or_default();
         let without_restart = count(RunMark::NoRestart.name());
-        if self.not_passed() == 0
-            && without_restart > 0
-            && count(RunMark::TestedRestart.name()) == 0
-        {
+        if without_restart > 0 && count(RunMark::TestedRestart.name()) == 0 {
             return Some("no run tested a restart. Raise --time-limit".to_owned());
         }
         let is_vacuous = count(Finding::VACUOUS.name()) == self.runs
@@ -98,7 +137,7 @@ impl SweepNumbers {
             (self.valid + self.unjudged()).saturating_sub(count(RunMark::FewOperations.name()));
         let rarely_served =
             count(Finding::RARELY_SERVED.name()) + self.unjudged().saturating_sub(without_restart);
-        (self.not_passed() == 0 && runs >= RUNS_PER_SERVED_RUN && is_rarely_served(rarely_served, runs)).then(|| {
+        (runs >= RUNS_PER_SERVED_RUN && is_rarely_served(rarely_served, runs)).then(|| {
             format!("too few requests were answered in {rarely_served} of the {runs} runs that are large enough to tell")
         })
     }
@@ -109,8 +148,8 @@ impl SweepNumbers {
             return format!("No run failed, but {why}");
         }
         match (self.failed(), self.runs) {
-            (0, runs) if self.undecided > 0 => {
-                format!("No run failed, but {} of {runs} could not be judged", self.undecided)
+            (0, runs) if self.undecided() > 0 => {
+                format!("No run failed, but {} of {runs} could not be judged", self.undecided())
             }
             (0, _) if self.unjudged() > 0 => {
                 format!(

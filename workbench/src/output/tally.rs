@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use world::checker::{Finding, Verdict};
-use world::error::NO_VERDICT;
 use world::text::counted;
 use world::workload::Paragraph;
 
@@ -15,6 +14,7 @@ use super::seed_outcome::SeedOutcome;
 use super::stricter::{NotesBySeed, notes_on_seed};
 use super::sweep_numbers::{Spread, SweepNumbers};
 use crate::options::Options;
+use crate::outcome::{Doubt, Fault, Outcome};
 
 const MAX_LISTED: usize = 3;
 
@@ -22,16 +22,12 @@ const MAX_LISTED: usize = 3;
 #[derive(Debug, Default)]
 pub struct Tally {
     runs: u64,
-    /// How many runs keep the sweep from passing.
-    failed: u64,
-    /// How many of those runs prove no fault.
-    undecided: u64,
-    /// Whether a fault of the nodes, such as a crash, has ended a run.
-    has_crash: bool,
     endless: u64,
     has_runaway: bool,
-    /// The number of runs with each verdict. Runs without a verdict are stored under `None`.
-    verdicts: BTreeMap<Option<Verdict>, u64>,
+    /// The number of runs with each outcome.
+    outcomes: BTreeMap<Outcome, u64>,
+    /// How many runs keep the sweep from passing.
+    not_passed: u64,
     lost: u64,
     findings: BTreeMap<String, u64>,
     msgs_per_op: Vec<f64>,
@@ -80,13 +76,11 @@ impl Tally {
     /// Adds an outcome. Call this in the order of the seeds.
     pub fn add(&mut self, outcome: SeedOutcome) {
         self.runs += 1;
-        self.failed += u64::from(outcome.counts_against());
-        self.undecided += u64::from(outcome.is_undecided());
-        self.has_crash |= outcome.verdict.is_none() && outcome.proves_fault();
+        self.not_passed += u64::from(outcome.counts_against());
         self.slept.push(outcome.slept);
         self.endless += u64::from(outcome.is_endless);
         self.has_runaway |= outcome.is_runaway();
-        *self.verdicts.entry(outcome.verdict).or_default() += 1;
+        *self.outcomes.entry(outcome.outcome).or_default() += 1;
         for label in &outcome.findings {
             *self.findings.entry(label.name().to_owned()).or_default() += 1;
         }
@@ -131,12 +125,12 @@ impl Tally {
 
     /// How many runs are valid or had nothing to judge, and how many are left.
     pub fn counts(&self) -> (u64, u64) {
-        (self.runs - self.failed, self.failed)
+        (self.runs - self.not_passed, self.not_passed)
     }
 
-    /// Whether some run proves a fault of the nodes.
-    pub(crate) fn proves_fault(&self) -> bool {
-        self.failed > self.undecided
+    /// Whether some run has failed.
+    pub(crate) fn has_failed_run(&self) -> bool {
+        self.outcomes.keys().any(|outcome| outcome.is_failed())
     }
 
     /// The first seed whose run has a verdict and is not valid.
@@ -149,31 +143,21 @@ impl Tally {
         self.first_invalid
     }
 
-    /// The exit status of the worst run. A crash is the worst, and an invalid run is worse than an undecided one. If all
-    /// runs are valid, but the cluster served its clients in too few of them, the status is that of an unknown verdict.
+    /// The exit status for the sweep's [outcome](SweepNumbers::outcome).
     pub fn exit_status(&self) -> u8 {
-        if self.has_crash || (self.verdicts.contains_key(&None) && !self.proves_fault()) {
-            return NO_VERDICT;
-        }
-        if self.numbers().missing_evidence().is_some() {
-            return Verdict::Unknown.exit_status();
-        }
-        if self.failed == 0 {
-            return Verdict::Valid.exit_status();
-        }
-        Verdict::merge(self.verdicts.keys().flatten().copied()).exit_status()
+        self.numbers().outcome().exit_status()
     }
 
     /// The statistics to store.
     pub fn numbers(&self) -> SweepNumbers {
-        let count = |verdict| self.verdicts.get(&verdict).copied().unwrap_or_default();
+        let count = |outcome| self.outcomes.get(&outcome).copied().unwrap_or_default();
         SweepNumbers {
             runs: self.runs,
-            valid: count(Some(Verdict::Valid)),
-            invalid: count(Some(Verdict::Invalid)),
-            unknown: count(Some(Verdict::Unknown)),
-            no_verdict: count(None),
-            undecided: self.undecided,
+            valid: count(Outcome::Passed),
+            invalid: count(Outcome::Failed(Fault::Invalid)),
+            unknown: count(Outcome::Undecided(Doubt::Unknown)),
+            no_verdict: count(Outcome::Undecided(Doubt::NoVerdict)),
+            failed_early: count(Outcome::Failed(Fault::EndedRun)),
             lost: self.lost,
             findings: self.findings.clone(),
             msgs_per_op: Spread::of(&self.msgs_per_op),
@@ -194,13 +178,9 @@ impl Tally {
     /// The summary's opening rows: the verdicts, and how runs failed.
     pub fn verdict_rows(&self, options: &Options) -> Rows {
         let notes = self.notes(options);
-        let name = |verdict: &Option<Verdict>| verdict.map_or("without verdict", Verdict::name);
-        let verdicts = self.verdicts.iter();
-        let verdicts: Vec<String> =
-            verdicts.map(|(verdict, count)| format!("{count} {}", name(verdict))).collect();
-        let mut rows = Rows::default();
-        rows.add("Runs", format!("{}: {}", self.runs, verdicts.join(", ")));
         let numbers = self.numbers();
+        let mut rows = Rows::default();
+        rows.add("Runs", format!("{}: {}", self.runs, numbers.counts_in_words(&Outcome::ALL)));
         if let Some(why) = numbers.missing_evidence() {
             rows.add("Verdict", format!("unknown, because {why}"));
         } else if numbers.unjudged() > 0 {

@@ -6,6 +6,7 @@ use world::error::Error;
 use world::json::file::read_value;
 
 use crate::options::Options;
+use crate::outcome::Outcome;
 use crate::store::{Store, UNFINISHED};
 
 /// The contents of `unfinished.json`. The file is written when a run starts, and removed when its record is complete.
@@ -16,14 +17,21 @@ pub(crate) struct UnfinishedRun {
     /// The command that reproduces the run.
     pub reproduce: String,
     pub seed: u64,
+    #[serde(default)]
+    pub outcome: Outcome,
     /// The error that has ended the run, if the workbench has survived it.
     pub error: Option<String>,
 }
 
 impl UnfinishedRun {
     pub fn new(options: &Options, seed: u64) -> UnfinishedRun {
-        let introduction = options.introduction();
-        UnfinishedRun { introduction, reproduce: options.reproduce(seed), seed, error: None }
+        UnfinishedRun {
+            introduction: options.introduction(),
+            reproduce: options.reproduce(seed),
+            seed,
+            outcome: Outcome::default(),
+            error: None,
+        }
     }
 
     pub fn read(store: &Store) -> Result<UnfinishedRun, Error> {

@@ -6,13 +6,14 @@ use std::io::{self, BufRead};
 use clap::ValueEnum;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
-use world::checker::Availability;
+use world::checker::{Availability, Verdict};
 use world::error::{Error, Incident, IncidentKind};
 use world::json::fields::without_place;
 use world::json::file::{read_list, read_value};
 
 use super::format::Format;
 use crate::options::NamedRace;
+use crate::outcome::Outcome;
 use crate::store::{RUN, SUMMARY, Store};
 
 /// One more than the largest valid node count. A damaged file can claim a huge count, so we cap the count at this
@@ -95,12 +96,29 @@ pub fn run(store: &Store) -> Result<Json, Error> {
     }
     if format < Format::V2 {
         run_to_v2(&mut run);
-        if let Some(incident) = incident_in_error(&run) {
+        if let Some(incident) = incident_of_run(&run) {
             run["incident"] = json!(incident);
         }
     }
+    if format < Format::V3 {
+        run_to_v3(&mut run);
+    }
     add_restart_requirement(&mut run);
     Ok(run)
+}
+
+/// A run that wasn't checked had the outcome `{"no-verdict": ERROR}`, even if its nodes were to blame.
+fn run_to_v3(run: &mut Json) {
+    if let Some(error) = run["outcome"].get("no-verdict").cloned() {
+        run["error"] = error;
+        run["outcome"] = json!(stored_outcome(run));
+    }
+}
+
+/// The outcome of a run, or of a sweep's line, that has only the keys `verdict` and `incident`. Both may be missing.
+pub(super) fn stored_outcome(run: &Json) -> Outcome {
+    let verdict = Verdict::deserialize(&run["verdict"]).ok();
+    Outcome::new(verdict, IncidentKind::deserialize(&run["incident"]["kind"]).ok())
 }
 
 /// Older runs don't say whether they had to test a restart. They did if they had random kills.
@@ -166,12 +184,17 @@ fn run_to_v2(run: &mut Json) {
     }
 }
 
+fn incident_of_run(run: &Json) -> Option<Incident> {
+    let nodes = run["nodes"].as_array()?;
+    incident_in_error(run["outcome"]["no-verdict"].as_str()?, |name| nodes.contains(&json!(name)))
+}
+
 /// Before format 2, only the text of a run's error said that a node had failed:
 ///
 /// ```text
 /// n0 exited with status 1, 3.200 s into the run
 /// ```
-fn incident_in_error(run: &Json) -> Option<Incident> {
+pub(super) fn incident_in_error(error: &str, is_node: impl Fn(&str) -> bool) -> Option<Incident> {
     const PHRASES: [(&str, IncidentKind); 7] = [
         ("did not answer", IncidentKind::FailedSetUp),
         ("is not reading", IncidentKind::NotReading),
@@ -181,8 +204,11 @@ fn incident_in_error(run: &Json) -> Option<Incident> {
         ("was killed by", IncidentKind::Exit),
         ("ended by itself", IncidentKind::Exit),
     ];
-    let (node, what) = run["outcome"]["no-verdict"].as_str()?.lines().next()?.split_once(' ')?;
-    if !run["nodes"].as_array()?.contains(&json!(node)) {
+    if error.starts_with("a storm of messages") {
+        return Some(Incident { kind: IncidentKind::Storm, node: None, at: None });
+    }
+    let (node, what) = error.lines().next()?.split_once(' ')?;
+    if !is_node(node) {
         return None;
     }
     let (_, kind) = PHRASES.into_iter().find(|(phrase, _)| what.contains(phrase))?;
@@ -244,7 +270,7 @@ pub fn history<T>(
     let format = Format::of(store)?;
     store.read("history.json", |mut file| match format {
         Format::V0 => read(&mut history_to_v1(file)?.as_bytes()),
-        Format::V1 | Format::V2 => read(&mut file),
+        Format::V1 | Format::V2 | Format::V3 => read(&mut file),
     })
 }
 
@@ -386,9 +412,7 @@ mod tests {
 
     #[test]
     fn the_incident_of_an_old_run_is_found_in_its_error() {
-        let incident = |error: &str| {
-            json!(incident_in_error(&json!({"nodes": ["n0"], "outcome": {"no-verdict": error}})))
-        };
+        let incident = |error: &str| json!(incident_in_error(error, |name| name == "n0"));
         assert_eq!(
             incident("n0 exited with status 1, 3.200 s into the run\n\nIt did not answer"),
             json!({"kind": "exit", "node": "n0", "at": 3_200_000_000_u64})
@@ -397,6 +421,7 @@ mod tests {
             incident("n0 did not answer with init_ok: the helper exited with status 1"),
             json!({"kind": "failed-set-up", "node": "n0"})
         );
+        assert_eq!(incident("a storm of messages: more than 9 in all"), json!({"kind": "storm"}));
         assert_eq!(incident("cargo exited with status 1"), Json::Null);
     }
 }

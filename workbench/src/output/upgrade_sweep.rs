@@ -7,14 +7,16 @@ use world::json::file::{parse_lines, read_value};
 use super::format::Format;
 use super::seed_outcome::SeedOutcome;
 use super::tally::Tally;
-use super::upgrade::{finding, rename};
+use super::upgrade::{finding, incident_in_error, rename, stored_outcome};
+use crate::outcome::{Fault, Outcome};
 use crate::store::{RUNS, SWEEP, Store};
 
 /// The contents of `sweep.json`.
 pub fn sweep(store: &Store) -> Result<Json, Error> {
     match Format::of(store)? {
         Format::V0 => sweep_to_v1(store),
-        Format::V1 | Format::V2 => store.read(SWEEP, read_value),
+        Format::V1 | Format::V2 => sweep_to_v3(store),
+        Format::V3 => store.read(SWEEP, read_value),
     }
 }
 
@@ -24,11 +26,45 @@ pub fn read_outcomes(
 ) -> Result<impl Iterator<Item = Result<SeedOutcome, Error>>, Error> {
     let format = Format::of(store)?;
     let parse = move |line: &str| match format {
-        Format::V0 => serde_json::from_value(outcome_to_v1(serde_json::from_str(line)?)),
-        Format::V1 | Format::V2 => serde_json::from_str(line),
+        Format::V3 => serde_json::from_str(line),
+        _ => serde_json::from_value(upgrade_line(serde_json::from_str(line)?, format)),
     };
     let outcomes = parse_lines(store.read(RUNS, Ok)?, parse);
     Ok(outcomes.map(|outcome| outcome.map_err(|error| store.unreadable(RUNS, error))))
+}
+
+/// Converts a line of an older `format`. A line that is no object stays as it is, and is rejected later.
+fn upgrade_line(mut line: Json, format: Format) -> Json {
+    if !line.is_object() {
+        return line;
+    }
+    if format < Format::V1 {
+        line = outcome_to_v1(line);
+    }
+    // A line doesn't list its nodes. The first release had no `failure`, but named its nodes n0, n1 and so on.
+    let is_node = |name: &str| line["failure"] == "a node failed" || name.starts_with('n');
+    if format < Format::V2
+        && let Some(error) = line["error"].as_str()
+        && let Some(incident) = incident_in_error(error, is_node)
+    {
+        line["incident"] = json!(incident);
+    }
+    line["outcome"] = json!(stored_outcome(&line));
+    line
+}
+
+/// The count `no-verdict` included the runs that their nodes had ended. Only `runs.jsonl` tells them apart.
+fn sweep_to_v3(store: &Store) -> Result<Json, Error> {
+    let mut sweep: Json = store.read(SWEEP, read_value)?;
+    let Some(unchecked @ 1..) = sweep["numbers"]["no-verdict"].as_u64() else { return Ok(sweep) };
+
+    let mut failed_early = 0;
+    for run in read_outcomes(store)? {
+        failed_early += u64::from(run?.outcome == Outcome::Failed(Fault::EndedRun));
+    }
+    sweep["numbers"]["failed-early"] = failed_early.into();
+    sweep["numbers"]["no-verdict"] = unchecked.saturating_sub(failed_early).into();
+    Ok(sweep)
 }
 
 /// The first release recorded no operation counts or stable latencies.

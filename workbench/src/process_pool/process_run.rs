@@ -17,7 +17,7 @@ use crate::output::last_words::words;
 use crate::output::logged_error::LoggedError;
 use crate::output::panics::{first_panic_in, log_lines, panics_in};
 use crate::output::run_info::RunInfo;
-use crate::run::{FinishedRun, KeptJournal, proves_fault};
+use crate::run::{FinishedRun, KeptJournal};
 use crate::store::Store;
 
 const UNCONFIRMED: &str = "Either the failure is rare, or concurrent runs share a file or a port. The remaining seeds \
@@ -54,11 +54,6 @@ impl ProcessRun {
     /// Why the run's verdict is withheld, if it is.
     pub fn withheld_reason(&self) -> Option<WithheldReason> {
         self.outcome.as_ref().err()?.withheld_reason()
-    }
-
-    /// Whether the run is invalid, or was ended by a fault of its nodes.
-    pub(super) fn proves_fault(&self) -> bool {
-        proves_fault(&self.outcome)
     }
 
     /// Withholds the verdict of a failing run whose seed did not fail alone.

@@ -1,47 +1,33 @@
-//! A verdict at a glance: a sign, a word and a colour.
+//! An outcome at a glance: a sign, a word and a colour.
 
-use crate::output::run_info::RunOutcome;
-use crate::output::sweep_info::SweepNumbers;
+use crate::outcome::{Doubt, Fault, Outcome};
 
-/// How a page displays a verdict.
+/// How a page displays an outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VerdictSign {
-    /// The CSS class that sets the colours: `valid`, `invalid`, `unknown` or `none`.
+    /// The CSS class that sets the colours: `valid`, `invalid`, `unknown` or `none`. Every failure is `invalid`.
     pub class: &'static str,
-    /// A symbol that conveys the verdict without colour.
+    /// A symbol that conveys the outcome without colour.
     pub sign: &'static str,
-    /// The verdict in a word or two.
+    /// The outcome in a word or two.
     pub word: &'static str,
 }
 
 impl VerdictSign {
-    const VALID: VerdictSign = VerdictSign { class: "valid", sign: "✓", word: "Valid" };
-    const INVALID: VerdictSign = VerdictSign { class: "invalid", sign: "✗", word: "Invalid" };
-    const UNKNOWN: VerdictSign = VerdictSign { class: "unknown", sign: "?", word: "Unknown" };
-    /// The sign for a run that did not finish.
+    /// The sign for a run without a verdict.
     pub const NONE: VerdictSign = VerdictSign { class: "none", sign: "!", word: "No verdict" };
     /// The sign for a folder that can't be read.
     pub const UNREADABLE: VerdictSign = VerdictSign { word: "Unreadable", ..VerdictSign::NONE };
 
-    /// The sign for a run's outcome.
-    pub fn of(outcome: &RunOutcome) -> VerdictSign {
-        match outcome {
-            RunOutcome::Valid => VerdictSign::VALID,
-            RunOutcome::Invalid => VerdictSign::INVALID,
-            RunOutcome::Unknown => VerdictSign::UNKNOWN,
-            RunOutcome::NoVerdict(_) => VerdictSign::NONE,
-        }
-    }
-
-    /// The sign for a sweep's worst run. An invalid run counts as worse than a run without a verdict.
-    pub fn of_sweep(numbers: &SweepNumbers) -> VerdictSign {
-        match numbers {
-            SweepNumbers { invalid: 1.., .. } => VerdictSign::INVALID,
-            SweepNumbers { no_verdict: 1.., .. } => VerdictSign::NONE,
-            _ if numbers.not_passed() > 0 || numbers.missing_evidence().is_some() => {
-                VerdictSign::UNKNOWN
-            }
-            _ => VerdictSign::VALID,
-        }
+    /// The sign for the outcome of a run or a sweep.
+    pub fn of(outcome: Outcome) -> VerdictSign {
+        let (class, sign, word) = match outcome {
+            Outcome::Passed => ("valid", "✓", "Valid"),
+            Outcome::Undecided(Doubt::Unknown) => ("unknown", "?", "Unknown"),
+            Outcome::Undecided(Doubt::NoVerdict) => return VerdictSign::NONE,
+            Outcome::Failed(Fault::Invalid) => ("invalid", "✗", "Invalid"),
+            Outcome::Failed(Fault::EndedRun) => ("invalid", "✗", "Failed"),
+        };
+        VerdictSign { class, sign, word }
     }
 }

@@ -15,7 +15,8 @@ use world::time::Time;
 use world::workload::Results;
 use world::workload::explanation::{Cited, ENDS, Explanation, Focus, FocusMessages};
 
-use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::outcome::{Fault, Outcome};
+use crate::output::run_info::RunInfo;
 
 /// An operation with its invocation and its completion, as [`History::pairs`] returns it.
 type Pair<'a> = (&'a Operation, &'a Event, Option<&'a Event>);
@@ -129,7 +130,8 @@ impl FirstViolation {
         explanation: &Explanation,
     ) -> Option<FirstViolation> {
         let explained = FirstViolation::explained(info, explanation);
-        let Some(results) = results.filter(|_| info.outcome == RunOutcome::Invalid) else {
+        let Some(results) = results.filter(|_| info.outcome == Outcome::Failed(Fault::Invalid))
+        else {
             return explained;
         };
         let request =

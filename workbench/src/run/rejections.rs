@@ -23,10 +23,10 @@ use world::time::Time;
 
 use super::lost_topology::lost_topology;
 use super::{FinishedRun, KeptJournal};
+use crate::outcome::Outcome;
 use crate::output::panics::log_lines;
 use crate::output::repetition::ShownText;
 use crate::output::rows::Rows;
-use crate::output::run_info::RunOutcome;
 use crate::store::Store;
 
 /// The maximum number of items, such as rejections or nodes, in one list of the summary.
@@ -154,7 +154,7 @@ impl Rejections {
 
     /// Like [`Self::of`], for a violation that was complete at the time `violation`.
     pub(crate) fn before(run: &FinishedRun, violation: Time) -> Rejections {
-        let (nodes, is_valid) = (&run.info.nodes, run.info.outcome == RunOutcome::Valid);
+        let (nodes, is_valid) = (&run.info.nodes, run.info.outcome == Outcome::Passed);
         // In a valid run, the other rejections did no harm.
         let mut found = Rejections { only_serde: is_valid, ..Rejections::default() };
         for (index, node) in nodes.iter().enumerate() {

@@ -7,6 +7,7 @@ use world::error::Error;
 use world::workload::Results;
 
 use super::case::Case;
+use crate::outcome::Outcome;
 use crate::output::labels::SeedFailure;
 
 /// How a run failed.
@@ -56,19 +57,13 @@ impl FailureKind {
         self.is_statistical() && FailureKind::of(&as_scenario()).is_none()
     }
 
-    /// The failure of a run that ended with `error`. Returns `None` if the nodes are not to blame. Also returns `None`
-    /// if the run stalled, because every attempt to shrink a stalled run would take seconds.
+    /// The failure of a run that ended with `error`. Returns `None` if the run is undecided.
     pub fn of_error(error: &Error) -> Option<FailureKind> {
-        match error {
-            Error::Node(_) => Some(FailureKind::NodeFailed),
-            Error::Storm(_) => Some(FailureKind::Storm),
-            Error::System { .. }
-            | Error::Runaway(_)
-            | Error::Withheld(_)
-            | Error::TooFewSuccesses
-            | Error::Usage(_)
-            | Error::Interrupted => None,
-        }
+        let kind = match error {
+            Error::Storm(_) => FailureKind::Storm,
+            _ => FailureKind::NodeFailed,
+        };
+        Outcome::from(error).is_failed().then_some(kind)
     }
 }
 

@@ -8,6 +8,7 @@ use world::compact::CollectCompact;
 use world::error::Error;
 use world::text::{counted, truncate, wrap};
 
+use crate::outcome::{Doubt, Fault, Outcome};
 use crate::output::seed_outcome::SeedOutcome;
 
 const MAX_LISTED_SEEDS: usize = 3;
@@ -88,9 +89,14 @@ impl Comparison {
     /// Apart from "Valid", a row appears only if it applies to some run.
     fn verdict_rows(&self) -> Vec<Row> {
         let mut rows = vec![("Valid", self.each(|runs| runs.share(SeedOutcome::is_valid)))];
-        for (label, verdict) in [("Unknown", Some(Verdict::Unknown)), ("Without verdict", None)] {
-            if self.pairs.iter().flatten().any(|outcome| outcome.verdict == verdict) {
-                rows.push((label, self.each(|runs| runs.share(|run| run.verdict == verdict))));
+        // The other runs are invalid.
+        for (label, outcome) in [
+            ("Unknown", Outcome::Undecided(Doubt::Unknown)),
+            ("Without verdict", Outcome::Undecided(Doubt::NoVerdict)),
+            ("Failed early", Outcome::Failed(Fault::EndedRun)),
+        ] {
+            if self.pairs.iter().flatten().any(|run| run.outcome == outcome) {
+                rows.push((label, self.each(|runs| runs.share(|run| run.outcome == outcome))));
             }
         }
         if self.pairs.iter().flatten().any(is_rarely_served) {
@@ -252,7 +258,7 @@ fn percent(fraction: f64) -> String {
 
 /// A run's verdict and its reason, such as `valid` or `invalid (16 of 110 values lost)`.
 fn ending(run: &SeedOutcome) -> String {
-    let name = run.verdict.map_or("without verdict", Verdict::name);
+    let name = run.outcome.name();
     let reason = if run.is_valid() { String::new() } else { run.reason() };
     match reason.as_str() {
         "" => name.to_owned(),

@@ -66,7 +66,7 @@ impl SeedOutcome {
     ) -> SeedOutcome {
         match outcome {
             Ok(results) => SeedOutcome::of(seed, options, recording, results),
-            Err(error) => SeedOutcome::without_verdict(seed, error),
+            Err(error) => SeedOutcome::unchecked(seed, error),
         }
     }
 
@@ -94,6 +94,7 @@ impl SeedOutcome {
         let logs = results.workload.logs();
         SeedOutcome {
             seed,
+            outcome: results.verdict.into(),
             verdict: Some(results.verdict),
             error: None,
             incident: None,
@@ -125,10 +126,11 @@ impl SeedOutcome {
         }
     }
 
-    fn without_verdict(seed: u64, error: &Error) -> SeedOutcome {
+    fn unchecked(seed: u64, error: &Error) -> SeedOutcome {
         let withheld = error.withheld_reason().map(SeedFailure::Withheld);
         SeedOutcome {
             seed,
+            outcome: error.into(),
             error: Some(error.to_string()),
             incident: error.incident(),
             is_endless: error.is_endless(),
@@ -242,7 +244,7 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
             _ => Ok(line),
         }
     });
-    judged.unwrap_or_else(|error| SeedOutcome::without_verdict(seed, &error))
+    judged.unwrap_or_else(|error| SeedOutcome::unchecked(seed, &error))
 }
 
 /// Saves a failing run of real processes. Such runs aren't deterministic, so the same seed may not fail again.
@@ -297,7 +299,7 @@ fn judge_processes(
             Some(outcome)
         }
         Err(Error::Interrupted) => None,
-        Err(error) => Some(SeedOutcome::without_verdict(seed, &error)),
+        Err(error) => Some(SeedOutcome::unchecked(seed, &error)),
     }
 }
 
@@ -343,7 +345,7 @@ impl Worker {
         // A custom workload can panic. Without an outcome, the sweep would stop early and look successful.
         judged.unwrap_or_else(|panic| {
             let error = Error::Usage(format!("the run panicked: {}", panic.message));
-            Some(SeedOutcome::without_verdict(seed, &error))
+            Some(SeedOutcome::unchecked(seed, &error))
         })
     }
 }

@@ -105,7 +105,7 @@ fn runs_and_sweeps_are_listed_the_newest_first() {
     store.run(json!("valid"), summary(0));
     store.run(json!("invalid"), summary(3));
     store.run(json!("unknown"), summary(0));
-    store.run(json!({"no-verdict": "n0 exited\n\nThe last it wrote"}), Json::Null);
+    store.run(json!({"no-verdict": "n0 exited with status 1\n\nThe last it wrote"}), Json::Null);
     let sweep = store.folder("sweep", "runs.jsonl");
     write(&sweep, "sweep.json", &sweep_info());
     fs::write(sweep.join("report.html"), "").unwrap();
@@ -124,7 +124,7 @@ fn runs_and_sweeps_are_listed_the_newest_first() {
             "1690 in total",
         ],
         [
-            "! No verdict n0 exited",
+            "✗ Failed n0 exited with status 1",
             "2026-01-01 12:00:03",
             "mine, seed 4 broadcast on 2 nodes make simulate MODULE=mine SEED=4",
             "–",

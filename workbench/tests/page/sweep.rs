@@ -33,7 +33,8 @@ impl StoredSweep {
         runs[1]["findings"] = json!(["lost"]);
         runs[1]["lost"] = json!(1);
         runs[1]["converged_millis"] = Json::Null;
-        runs[2]["error"] = json!("n1 exited\n\nThe last it wrote:");
+        runs[2]["error"] = json!("n1 exited with status 1\n\nThe last it wrote:");
+        runs[2]["failure"] = json!("a node failed");
         let spread = json!({"min": 11.0, "p50": 12.0, "p95": 12.0, "max": 12.0});
         let info = json!({
             "workload": "broadcast", "introduction": "broadcast on 2 nodes",
@@ -61,12 +62,12 @@ impl StoredSweep {
 fn the_page_of_a_sweep_says_what_failed_and_how_to_see_it() {
     let page = StoredSweep::new().page();
     assert!(page.errors.is_empty(), "{:?}", page.errors);
-    assert_eq!(text(&page, "title"), "Invalid: sweep of mine, seeds 1 to 3");
-    assert_eq!(text(&page, "h1"), "✗ Invalid 2 of 3 runs failed");
-    assert_eq!(text(&page, ".points"), "1 run with lost values 1 run with no verdict");
+    assert_eq!(text(&page, "title"), "Failed: sweep of mine, seeds 1 to 3");
+    assert_eq!(text(&page, "h1"), "✗ Failed 2 of 3 runs failed");
+    assert_eq!(text(&page, ".points"), "1 run with a failed node 1 run with lost values");
     assert_eq!(count(&page, "#passed"), 0, "no run has failed with a partition");
     let tiles = text(&page, ".tiles");
-    assert!(tiles.contains("Failed2 1 invalid, 1 without verdict"), "{tiles}");
+    assert!(tiles.contains("Failed2 1 invalid, 1 failed early"), "{tiles}");
     assert_eq!(count(&page, ".failing tbody tr"), 2);
     let first = text(&page, ".failing tbody tr");
     let expected = "21 of 10 values lost12.00300 msmake simulate MODULE=mine SEED=2Copy";

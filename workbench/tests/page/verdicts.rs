@@ -233,7 +233,7 @@ fn a_run_without_a_verdict_has_a_page_that_says_why() {
     let error = "n0 exited with status 3\n\nThe last it wrote to stderr:\n  <oh> no";
     stored.run["outcome"] = json!({"no-verdict": error});
     let page = page(&stored);
-    assert_eq!(text(&page, "h1"), "! No verdict n0 exited with status 3");
+    assert_eq!(text(&page, "h1"), "✗ Failed n0 exited with status 3");
     assert_eq!(text(&page, "#verdict pre"), "The last it wrote to stderr: <oh> no");
     assert!(text(&page, "main").contains("there is nothing to count, plot or replay"));
     for section in ["#numbers", "#plots", "#replay", "#messages", "#history", "svg"] {

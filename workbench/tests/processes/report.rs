@@ -33,7 +33,7 @@ fn a_hostile_node_cannot_break_the_page() {
     let finished =
         finished.fails(255, &["n0 exited with status 3", "its report is ", "report.html"]);
     let page = finished.text("report.html");
-    assert!(page.contains("</span> No verdict</span> n0 exited with status 3"), "{page}");
+    assert!(page.contains("</span> Failed</span> n0 exited with status 3"), "{page}");
     assert!(page.contains("\\u{1b}[2J&#60;/script&#62;&#60;img src=x"), "{page}");
     assert!(!page.contains("<img") && !page.contains('\u{1b}'), "{page}");
 }

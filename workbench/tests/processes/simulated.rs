@@ -79,7 +79,8 @@ fn ctrl_c_ends_a_simulation() {
     leaves_nothing_half_written(&finished);
     assert_eq!(finished.stdout, "", "there is no verdict");
     files::check_history(&finished);
-    assert_eq!(finished.json("run.json")["outcome"]["no-verdict"], "interrupted");
+    let run = finished.json("run.json");
+    assert_eq!([&run["outcome"], &run["error"]], ["no-verdict", "interrupted"]);
 }
 
 fn ctrl_c_ends_a_sweep() {

@@ -702,7 +702,7 @@ fn a_storm_is_reported_at_once() {
         })
     });
     let headline = state["headline"].as_str().expect("a headline");
-    assert!(headline.starts_with("Seed 1 ended early: a storm of messages: "), "{headline}");
+    assert!(headline.starts_with("Seed 1 failed: a storm of messages: "), "{headline}");
     let finished = watch.end();
     assert!(finished.stdout.contains("Some of the messages in flight"), "{}", finished.stdout);
 }
@@ -731,7 +731,7 @@ fn a_save_during_a_build_cancels_the_build() {
 
 fn a_simulation_that_does_not_finish_is_reported() {
     let watch = Watch::start("no-such-server");
-    let state = watch.wait_for("broken");
+    let state = watch.wait_for("none");
     assert_eq!(state["headline"], "No verdict: the simulation did not finish.");
     assert_eq!(state["text"], "there is no simulation of `no-such-server`\n");
     watch.save("forwards");

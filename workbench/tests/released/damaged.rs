@@ -111,11 +111,11 @@ fn a_newer_format_is_rejected_with_the_advice_to_upgrade() {
         let store = store("d4d4841");
         let folder = store.path().join(folder);
         let text = fs::read_to_string(folder.join(name)).unwrap();
-        fs::write(folder.join(name), text.replacen('{', r#"{"format": 3,"#, 1)).unwrap();
+        fs::write(folder.join(name), text.replacen('{', r#"{"format": 4,"#, 1)).unwrap();
         let before = files(&folder);
         let (status, words) = workbench(command, &folder);
         assert!(
-            status == 254 && words.contains("has format 3") && words.contains("Upgrade"),
+            status == 254 && words.contains("has format 4") && words.contains("Upgrade"),
             "{words}"
         );
         assert!(files(&folder) == before, "{command} changed a file");

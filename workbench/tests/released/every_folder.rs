@@ -72,7 +72,7 @@ fn every_run_keeps_its_verdict_its_findings_and_its_faults() {
         let (status, verdict) = match stored.outcome.as_str() {
             Some("valid") => (0, "✓ Valid"),
             Some("invalid") => (1, "✗ Invalid"),
-            _ => (254, "! No verdict"),
+            _ => (254, "✗ Failed"),
         };
 
         let title = text(&page(&folder), "h1");
@@ -115,7 +115,7 @@ fn an_old_run_gains_the_format_number_and_its_race() {
     let folder = store.path().join("broadcast/20270101T084513.477Z");
     assert_eq!(workbench("check", &folder).0, 0);
     let run = json(folder.join("run.json"));
-    assert_eq!((&run["format"], &run["race"]), (&2.into(), &"quiet-partition".into()));
+    assert_eq!((&run["format"], &run["race"]), (&3.into(), &"quiet-partition".into()));
 }
 
 #[test]

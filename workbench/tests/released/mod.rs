@@ -81,7 +81,7 @@ fn the_index_knows_runs_and_sweeps_of_the_first_version() {
     let store = store("b6e8ecf");
     let expected = [
         [
-            "! No verdict n0 exited with status 3, while the cluster was set up",
+            "✗ Failed n0 exited with status 3, while the cluster was set up",
             "2026-12-17 21:02:22",
             "echo on one node: 3 s, 5 operations a second, seed 5 target/debug/workbench test -w echo \
              --node-count 1 --time-limit 3 --bin ./crash.py --seed 5",

@@ -266,11 +266,11 @@ impl<'a> CourseTable<'a> {
                 is_met: false,
                 advice: requirements.advice(),
             },
-            Err(unmet @ Unmet::Run(run)) => {
-                let command = assessor.reproduce_run(run);
+            Err(unmet @ Unmet::Run(first)) => {
+                let command = assessor.reproduce_run(first);
                 let mut result = StageResult::unmet(unmet, &command);
-                result.advice += &runaway_advice(&run.outcome, &command);
-                result.advice += &assessor.notes(run);
+                result.advice += &runaway_advice(&first.run, &command);
+                result.advice += &assessor.notes(first);
                 result
             }
             Err(unmet) => StageResult::unmet(unmet, &test),
@@ -317,7 +317,7 @@ impl StageResult {
     }
 
     fn unmet(unmet: &Unmet, command: &str) -> StageResult {
-        if unmet.proves_fault() {
+        if unmet.outcome().is_failed() {
             return StageResult::failed(&describe(unmet), command);
         }
         StageResult {
@@ -339,12 +339,12 @@ impl StageResult {
 fn describe(unmet: &Unmet) -> String {
     match unmet {
         Unmet::Unfinished { output, .. } => format!("cannot run: {}", first_line(output)),
-        Unmet::Run(run) if !unmet.proves_fault() => {
-            format!("has no verdict with {}: {}", run.origin(), first_line(&run.outcome.reason()))
+        Unmet::Run(first) if !unmet.outcome().is_failed() => {
+            format!("has no verdict with {}: {}", first.origin(), first_line(&first.run.reason()))
         }
-        Unmet::Run(run) => match &run.missed {
+        Unmet::Run(first) => match &first.missed {
             Some(missed) => format!("misses a checkpoint: {}", missed.checkpoint.name),
-            None => format!("fails with {}: {}", run.origin(), first_line(&run.outcome.reason())),
+            None => format!("fails with {}: {}", first.origin(), first_line(&first.run.reason())),
         },
         Unmet::NoEvidence(_) => "has no verdict: its runs have shown too little".to_owned(),
         Unmet::RuleTestsDoNotCompile(_) => "has rule tests that do not compile".to_owned(),

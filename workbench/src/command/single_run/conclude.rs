@@ -2,10 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use anstyle::{AnsiColor, Style};
 use indicatif::DecimalBytes;
 use runner::console::{self, Console};
-use world::checker::Verdict;
 use world::error::Error;
 use world::text::wrap;
 use world::workload::{Explanation, Results};
@@ -13,8 +11,9 @@ use world::workload::{Explanation, Results};
 use crate::assessment::Diagnosis;
 use crate::command::subprocess::updates::{self, Update};
 use crate::options::Options;
+use crate::outcome::Outcome;
 use crate::output::print::{render_places, render_summary};
-use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::output::run_info::RunInfo;
 use crate::output::stricter::race_note;
 use crate::report::REPORT;
 use crate::report::index::update_index_around;
@@ -28,7 +27,7 @@ use crate::store::lock::Lock;
 /// Writes a run's files, except its journal (the log of its messages). Then passes the summary to `show`, and only after
 /// that renders the report, which can be slow. The summary doesn't repeat the `story` that the user has just seen.
 ///
-/// If the run has no verdict, it gets neither a summary nor a report.
+/// If the run wasn't checked, it gets neither a summary nor a report.
 pub fn conclude(
     run: &FinishedRun,
     story: &str,
@@ -37,7 +36,7 @@ pub fn conclude(
     show: impl FnOnce(&str) -> Result<(), Error>,
 ) -> Result<(), Error> {
     write_record(run, store, console)?;
-    // Even without a verdict, write the step-by-step story of the failure. This must happen now, because the story
+    // Even without results, write the step-by-step story of the failure. This must happen now, because the story
     // needs the nodes' log lines and disk accesses, which are only in memory.
     let Some(results) = &run.results else {
         send_diagnosis(run, &Explanation::default(), store)?;
@@ -62,7 +61,7 @@ pub fn conclude(
 /// Writes the history and, unless the run is valid, an excerpt of the logs.
 fn write_record(run: &FinishedRun, store: &Store, console: &Console) -> Result<(), Error> {
     console.patiently("writing the record", || run.write_record(store))?;
-    if run.info.outcome != RunOutcome::Valid
+    if run.info.outcome != Outcome::Passed
         && let Some(logs) = RunLogs::of(run)
     {
         logs.write(store)?;
@@ -80,7 +79,7 @@ fn summary(
 ) -> String {
     let rows = console.patiently("summarising the messages", || run.extra_rows(story));
     let link = console::link(&store.shown().join(REPORT), console.terminal().has_stdout);
-    let style = style(results.verdict);
+    let style = run.info.outcome.style();
     render_summary(&run.info, results, &rows, explanation, store.shown(), &link, style)
 }
 
@@ -92,7 +91,7 @@ fn send_diagnosis(
 ) -> Result<(), Error> {
     /// The rest of the failure must fit on the same screen.
     const MAX_LOG_LINES: usize = 5;
-    if !updates::are_requested() || run.info.outcome == RunOutcome::Valid {
+    if !updates::are_requested() || run.info.outcome == Outcome::Passed {
         return Ok(());
     }
     let mut diagnosis = Diagnosis::of(run, explanation);
@@ -105,7 +104,7 @@ fn send_diagnosis(
 /// Judges the stored run at `path` again, passes its summary to `show`, and returns its results. Also rewrites its files,
 /// or prints why it can't.
 ///
-/// Fails without changing any file if the run is missing, is damaged or has no verdict.
+/// Fails without changing any file if the run is missing, is damaged or did not finish.
 pub fn judge_again(
     path: &Path,
     console: &Console,
@@ -113,7 +112,7 @@ pub fn judge_again(
 ) -> Result<Results, Error> {
     let store = Store::open(path)?;
     let info = RunInfo::read(&store)?;
-    if let RunOutcome::NoVerdict(mut why) = info.outcome {
+    if let Some(mut why) = info.error {
         if let Some(note) = info.race.map(race_note) {
             why += &format!("\n\n{}", wrap("", "", &note).trim_end());
         }
@@ -153,19 +152,10 @@ pub fn judge_again(
     shown.map(|()| results)
 }
 
-fn style(verdict: Verdict) -> Style {
-    let colour = match verdict {
-        Verdict::Valid => AnsiColor::Green,
-        Verdict::Unknown => AnsiColor::Yellow,
-        Verdict::Invalid => AnsiColor::Red,
-    };
-    colour.on_default()
-}
-
 /// If a run's journal is no larger than this, its report takes about a second to render.
 const MAX_QUICKLY_RENDERED_BYTES: u64 = 30_000_000;
 
-/// Renders the report of a run that has no verdict, and prints where the run's files are. After Ctrl-C, also prints the
+/// Renders the report of a run that wasn't checked, and prints where the run's files are. After Ctrl-C, also prints the
 /// command that removes the run. If rendering is skipped, prints the command that renders the report.
 pub fn print_what_is_left(store: &Store, error: &Error, options: &Options, console: &Console) {
     let bytes = store.bytes("journal.jsonl");

@@ -17,7 +17,7 @@ use runner::system::PanicTrace;
 use tokio::task::spawn_blocking;
 use workbench_make::latest_failure;
 use world::checker::{Finding, Verdict};
-use world::error::{Error, Incident, NO_VERDICT};
+use world::error::{Error, Incident};
 use world::names::NodeNames;
 use world::plan::Plan;
 use world::record::journal::Journal;
@@ -29,9 +29,9 @@ use self::conclude::{conclude, print_what_is_left};
 use self::scenario_file::write_scenario;
 use crate::command::subprocess::updates::{self, Update};
 use crate::options::{NamedRace, Options};
+use crate::outcome::Outcome;
 use crate::output::panics::panics;
 use crate::output::print::render_no_verdict;
-use crate::output::run_info::RunOutcome;
 use crate::output::stricter::race_note;
 use crate::output::tolerated;
 use crate::output::unfinished_run::UnfinishedRun;
@@ -55,18 +55,20 @@ pub(crate) trait Host: Send {
 }
 
 pub(crate) struct RunExit {
+    pub outcome: Outcome,
     pub status: u8,
     /// Whether the run got past its set-up and then failed in a way that a smaller run could reproduce.
     is_shrinkable: bool,
     incident: Option<Incident>,
-    /// Why the run has no verdict.
+    /// The error that has ended the run.
     pub error: Option<String>,
 }
 
 impl RunExit {
-    /// Prints why the run has no verdict, and returns a `RunExit` with the exit status for `error`.
+    /// Prints the error that has ended the run, and returns a `RunExit` with the exit status for `error`.
     pub fn without_verdict(error: &Error, seed: u64) -> RunExit {
         RunExit {
+            outcome: error.into(),
             status: no_verdict(error, seed),
             is_shrinkable: false,
             incident: error.incident(),
@@ -74,10 +76,9 @@ impl RunExit {
         }
     }
 
-    /// Whether the nodes have failed, as opposed to passing, or the command being rejected or interrupted.
-    fn has_failed(&self) -> bool {
-        self.status == NO_VERDICT
-            || Verdict::of_exit_status(self.status).is_some_and(|verdict| verdict != Verdict::Valid)
+    /// Whether the run is worth debugging: it hasn't passed, and wasn't rejected or interrupted.
+    fn needs_debugging(&self) -> bool {
+        self.outcome != Outcome::Passed && self.status == self.outcome.exit_status()
     }
 
     /// If the run can be shrunk, prints the command to do so. `options` are the flags as the user typed them.
@@ -92,7 +93,7 @@ impl RunExit {
     /// Records a failing simulation for `make debug`, and suggests that goal after a stall. `command` reproduces the run.
     pub fn offer_debugging(&self, command: &str) {
         // A command that has started this one knows a more lasting way to reproduce the run.
-        if !self.has_failed() || updates::are_requested() {
+        if !self.needs_debugging() || updates::are_requested() {
             return;
         }
         latest_failure::remember(command);
@@ -102,14 +103,15 @@ impl RunExit {
     }
 
     fn of(run: &FinishedRun) -> RunExit {
-        let verdict = run.results.as_ref().map_or(Verdict::Unknown, |results| results.verdict);
+        let outcome = run.info.outcome;
         let failure = run.results.as_ref().and_then(FailureKind::of);
         let misses_targets = failure == Some(FailureKind::Found(Finding::MISSED_TARGETS));
         let as_scenario = || check_scenario(&run.info.input(&run.history));
         let is_excused = failure.is_some_and(|failure| failure.is_excused_in_scenario(as_scenario));
         RunExit {
-            status: verdict.exit_status(),
-            is_shrinkable: verdict == Verdict::Invalid && !misses_targets && !is_excused,
+            outcome,
+            status: outcome.exit_status(),
+            is_shrinkable: outcome.is_failed() && !misses_targets && !is_excused,
             incident: None,
             error: None,
         }
@@ -180,7 +182,8 @@ impl RunFolder {
             && let Ok(run) = UnfinishedRun::read(&store)
         {
             // The user has just seen the error, which may be that files can't be written.
-            let _ = UnfinishedRun { error: Some(error.to_string()), ..run }.write(&store);
+            let run = UnfinishedRun { outcome: exit.outcome, error: exit.error.clone(), ..run };
+            let _ = run.write(&store);
         }
         update_index(&self.root);
         exit
@@ -206,7 +209,7 @@ pub(crate) fn print_race_note(race: Option<NamedRace>) {
     }
 }
 
-/// Prints why there is no verdict. Returns the exit status.
+/// Prints the error that has ended a run, and the run's outcome. Returns the exit status.
 pub(crate) fn no_verdict(error: &Error, seed: u64) -> u8 {
     console::print_stderr(&format!("\n{}", render_no_verdict(error, seed)));
     error.exit_status()
@@ -299,11 +302,13 @@ impl EndedRun {
             ));
         }
         // This goes to stderr, because the summary may be blocking stdout.
-        let (error, verdict) = (Error::Interrupted, verdict.name());
+        let (error, outcome) = (Error::Interrupted, Outcome::from(*verdict));
+        let verdict = verdict.name();
         console::print_stderr(&format!(
             "\n{error}\n\nThe verdict is {verdict}. The seed was {seed}."
         ));
         Ok(RunExit {
+            outcome,
             status: error.exit_status(),
             is_shrinkable: false,
             incident: None,
@@ -311,7 +316,7 @@ impl EndedRun {
         })
     }
 
-    /// A run without a verdict is stored too.
+    /// A run that an error has ended is stored too.
     fn write_and_judge(
         &self,
         recording: Recording,
@@ -354,7 +359,7 @@ impl EndedRun {
     fn print_logs(&self, run: &FinishedRun) {
         const MAX_LINES: usize = 10;
         let is_in_smallest_story = self.options.reproduced_by.is_some() && run.results.is_some();
-        if run.info.outcome == RunOutcome::Valid
+        if run.info.outcome == Outcome::Passed
             || self.options.log_stderr
             || is_in_smallest_story
             || updates::are_requested()
@@ -370,7 +375,7 @@ impl EndedRun {
 
     /// Adds the warnings that apply to every host.
     fn add_caveats(&self, run: &mut FinishedRun) {
-        if run.info.outcome == RunOutcome::Valid {
+        if run.info.outcome == Outcome::Passed {
             let tolerated = tolerated::caveats(&self.options, &run.info, &run.history);
             run.info.caveats.extend(tolerated);
         }

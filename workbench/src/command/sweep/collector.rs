@@ -93,11 +93,11 @@ impl<'a, 'example> Collector<'a, 'example> {
 
             if self.fail_fast && self.example.failure.is_some() {
                 // With real processes, the failure may still be waiting for lower seeds to finish.
-                if self.pool.is_some() && sweep.waiting().any(SeedOutcome::proves_fault) {
+                if self.pool.is_some() && sweep.waiting().any(|run| run.outcome.is_failed()) {
                     self.stop_early(sweep)?;
                     break;
                 }
-                if self.tally.proves_fault() {
+                if self.tally.has_failed_run() {
                     break;
                 }
             }

@@ -16,11 +16,10 @@
 //! The parts become known in the same order, so each is printed without waiting for the next. Every figure is about the
 //! one run that is shown, so the same server always gets the same screen.
 
-use world::checker::Verdict;
-
 use super::compiler_warnings;
 use crate::assessment::Diagnosis;
 use crate::command::subprocess::updates::ShrinkResult;
+use crate::outcome::{Doubt, Outcome};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FailurePart {
@@ -48,8 +47,10 @@ pub struct FailedRound {
     pub compiler_output: String,
     /// Lines that say what else the user should do. They may contain commands.
     pub advice: String,
+    /// Whether the server has failed, or has no verdict.
+    pub outcome: Outcome,
     /// What went wrong, in one sentence.
-    pub headline: String,
+    pub problem: String,
     /// How long the build and the sweep took. Scripts read this from the headline, but a terminal has no room for it.
     pub took: Option<String>,
     /// The command that reproduces the failure.
@@ -66,9 +67,15 @@ pub struct ShownRun {
 }
 
 impl FailedRound {
-    /// Adds the run, and takes the headline from its verdict.
+    /// Adds the run, whose outcome becomes the round's.
     pub fn with_run(self, run: ShownRun) -> FailedRound {
-        FailedRound { headline: run.verdict(), run: Some(run), ..self }
+        let Diagnosis { outcome, problem, .. } = &run.diagnosis;
+        FailedRound { outcome: *outcome, problem: problem.clone(), run: Some(run), ..self }
+    }
+
+    /// A sentence such as `Invalid: value 0 was lost.`
+    pub fn headline(&self) -> String {
+        failing_headline(self.outcome, &self.problem)
     }
 
     /// What happened, and why that breaks a guarantee.
@@ -114,11 +121,6 @@ impl FailedRound {
 }
 
 impl ShownRun {
-    /// A sentence such as `Invalid: value 0 was lost.`
-    fn verdict(&self) -> String {
-        failing_headline(self.diagnosis.verdict, &self.diagnosis.problem)
-    }
-
     /// Where the run came from, as in `Smallest run of seed 1`.
     pub fn title(&self) -> String {
         let kind = match &self.search {
@@ -139,11 +141,12 @@ impl ShownRun {
 }
 
 /// The result of a round that hasn't passed. Scripts recognise it by its first words, so every such round uses this.
-pub fn failing_headline(verdict: Option<Verdict>, problem: &str) -> String {
-    let verdict = match verdict {
-        None => "No verdict",
-        Some(Verdict::Unknown) => "Unknown",
-        Some(_) => "Invalid",
+pub fn failing_headline(outcome: Outcome, problem: &str) -> String {
+    let verdict = match outcome {
+        Outcome::Passed => "Valid",
+        Outcome::Undecided(Doubt::Unknown) => "Unknown",
+        Outcome::Undecided(Doubt::NoVerdict) => "No verdict",
+        Outcome::Failed(_) => "Invalid",
     };
     format!("{verdict}: {}.", as_clause(problem))
 }

@@ -2,12 +2,11 @@
 
 use std::time::Duration;
 
-use serde::Serialize;
-use world::checker::Verdict;
-
 use super::curriculum::NextChallenge;
 use super::failed_round::{FailedRound, FailurePart, ShownRun, failing_headline};
 use crate::assessment::Unmet;
+use crate::outcome::{Doubt, Outcome};
+use crate::report::verdict_sign::VerdictSign;
 
 /// A round's result so far, ready to display.
 #[derive(Debug, Clone)]
@@ -26,16 +25,32 @@ pub struct RoundOutcome {
     pub may_be_transient: bool,
 }
 
-/// The kind of a round's result. In JSON: `valid`, `invalid` or `broken`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "lowercase")]
+/// The kind of a round's result.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RoundKind {
-    /// All runs are valid.
-    Valid,
-    /// At least one run is not valid, or the runs have shown too little.
-    Invalid,
-    /// The nodes cannot run.
+    /// The server was tested, with this outcome.
+    Tested(Outcome),
+    /// There is no program to test, for example because it doesn't compile.
     Broken,
+}
+
+impl RoundKind {
+    pub const PASSED: RoundKind = RoundKind::Tested(Outcome::Passed);
+
+    pub fn outcome(self) -> Outcome {
+        match self {
+            RoundKind::Tested(outcome) => outcome,
+            RoundKind::Broken => Outcome::Undecided(Doubt::NoVerdict),
+        }
+    }
+
+    /// The CSS class of the page.
+    pub fn class(self) -> &'static str {
+        match self {
+            RoundKind::Tested(outcome) => VerdictSign::of(outcome).class,
+            RoundKind::Broken => "broken",
+        }
+    }
 }
 
 /// Receives a round's progress.
@@ -59,25 +74,28 @@ pub trait Observer {
 
 impl RoundOutcome {
     pub fn broken(problem: &str, text: String) -> RoundOutcome {
-        RoundOutcome::of(RoundKind::Broken, &failing_headline(None, problem), text)
+        let kind = RoundKind::Broken;
+        RoundOutcome::of(kind, &failing_headline(kind.outcome(), problem), text)
     }
 
-    /// Like [`RoundOutcome::broken`], but says whether the nodes are to blame.
+    /// An assessment that has ended before it could judge a run or a rule.
     pub fn unfinished(problem: &str, unmet: &Unmet) -> RoundOutcome {
-        let headline = failing_headline(unmet.proves_fault().then_some(Verdict::Invalid), problem);
-        RoundOutcome::of(RoundKind::Broken, &headline, unmet.details())
+        let outcome = unmet.outcome();
+        let headline = failing_headline(outcome, problem);
+        RoundOutcome::of(RoundKind::Tested(outcome), &headline, unmet.details())
     }
 
     /// A valid outcome that has nothing to show yet.
     pub fn valid() -> RoundOutcome {
-        RoundOutcome::of(RoundKind::Valid, "", String::new())
+        RoundOutcome::of(RoundKind::PASSED, "", String::new())
     }
 
     /// A failure without its report.
     pub fn failed(failed: FailedRound) -> RoundOutcome {
         let origin = failed.run.as_ref().map(ShownRun::describe).unwrap_or_default();
-        let headline = format!("{} {origin}", failed.headline);
-        let outcome = RoundOutcome::of(RoundKind::Invalid, headline.trim_end(), String::new());
+        let headline = format!("{} {origin}", failed.headline());
+        let outcome =
+            RoundOutcome::of(RoundKind::Tested(failed.outcome), headline.trim_end(), String::new());
         RoundOutcome { failure: Some(failed), ..outcome }
     }
 

@@ -206,7 +206,7 @@ impl Watch {
                 outputs.screen.outcome(&outcome)?;
                 self.offer_next_challenge(&outcome);
             }
-            if outcome.kind == RoundKind::Valid {
+            if outcome.kind == RoundKind::PASSED {
                 curriculum.record_pass(self.seeds)?;
             }
             if !outcome.may_be_transient {
@@ -319,9 +319,9 @@ impl Observer for Observers<'_> {
     fn judged(&self, kind: RoundKind, headline: &str, details: &str) {
         self.page.judged(kind, headline);
         // Ignore a closed stdout here, because the end of the round reports that error.
-        let _ = self
-            .progress
-            .suspend(|| self.screen.headline(Some(kind), headline).and_then(|()| print(details)));
+        let _ = self.progress.suspend(|| {
+            self.screen.headline(Some(kind.outcome()), headline).and_then(|()| print(details))
+        });
     }
 
     fn found(&self, outcome: &RoundOutcome) {

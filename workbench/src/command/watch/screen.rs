@@ -4,7 +4,7 @@
 use std::{env, io};
 
 use anstream::adapter::strip_str;
-use anstyle::{AnsiColor, Style};
+use anstyle::Style;
 use chrono::Local;
 use runner::console::{Terminal, print, print_to};
 use rustix::termios::tcgetwinsize;
@@ -13,7 +13,8 @@ use world::error::Error;
 use world::text::wrap_to;
 
 use super::failed_round::{FailedRound, FailurePart};
-use super::round_outcome::{RoundKind, RoundOutcome};
+use super::round_outcome::RoundOutcome;
+use crate::outcome::Outcome;
 
 /// The width of prose in a pipe.
 const DEFAULT_COLUMNS: usize = 80;
@@ -63,9 +64,9 @@ impl Screen {
         }
     }
 
-    /// Prints a line with the time. `kind` colours a verdict.
-    pub fn headline(&self, kind: Option<RoundKind>, headline: &str) -> Result<(), Error> {
-        print(&self.layout().headline(kind, headline))
+    /// Prints a line with the time. An `outcome` colours it.
+    pub fn headline(&self, outcome: Option<Outcome>, headline: &str) -> Result<(), Error> {
+        print(&self.layout().headline(outcome, headline))
     }
 
     /// Prints a part of a failure. The evidence replaces the round's first verdict, whose figures are about a larger run.
@@ -89,7 +90,7 @@ impl Screen {
 
     /// Prints the end of a round that has passed, or whose nodes cannot run.
     pub fn outcome(&self, outcome: &RoundOutcome) -> Result<(), Error> {
-        self.headline(Some(outcome.kind), &outcome.headline)?;
+        self.headline(Some(outcome.kind.outcome()), &outcome.headline)?;
         if !outcome.text.is_empty() {
             print(&format!("\n{}\n", outcome.text))?;
             print(&self.layout().hidden_error(&outcome.text).unwrap_or_default())?;
@@ -117,12 +118,12 @@ impl ScreenLayout<'_> {
     fn footer(&self, failed: &FailedRound, hints: Option<&str>) -> String {
         let headline = match (self.columns, &failed.took) {
             (Some(columns), _) => {
-                shortened(&failed.headline, columns.saturating_sub(self.indent()))
+                shortened(&failed.headline(), columns.saturating_sub(self.indent()))
             }
-            (None, Some(took)) => format!("{} {took}", failed.headline),
-            (None, None) => failed.headline.clone(),
+            (None, Some(took)) => format!("{} {took}", failed.headline()),
+            (None, None) => failed.headline(),
         };
-        let verdict = self.headline(Some(RoundKind::Invalid), &headline);
+        let verdict = self.headline(Some(failed.outcome), &headline);
         let links = self.command_and_links(failed, hints);
         let Some(run) = &failed.run else { return verdict + &links };
 
@@ -200,12 +201,8 @@ impl ScreenLayout<'_> {
         wrapped
     }
 
-    fn headline(&self, kind: Option<RoundKind>, headline: &str) -> String {
-        let style = match kind {
-            Some(RoundKind::Valid) => AnsiColor::Green.on_default().bold(),
-            Some(RoundKind::Invalid | RoundKind::Broken) => AnsiColor::Red.on_default().bold(),
-            None => Style::new(),
-        };
+    fn headline(&self, outcome: Option<Outcome>, headline: &str) -> String {
+        let style = outcome.map_or(Style::new(), |outcome| outcome.style().bold());
         let indent = self.indent();
         let width = self.columns.unwrap_or(usize::MAX).saturating_sub(indent);
         let text = headline_rows(headline, width).join(&format!("\n{:indent$}", ""));

@@ -7,7 +7,7 @@ const VERDICTS = {
   none: { sign: "!", words: "No verdict" },
 };
 
-const isBroken = (verdict) => verdict?.kind === "invalid" || verdict?.kind === "none";
+const isBroken = (verdict) => verdict?.kind === "invalid";
 
 const verdictBadge = ({ kind }) => make("b", { class: `lab-is-${kind}` }, `${VERDICTS[kind].sign} ${VERDICTS[kind].words}`);
 

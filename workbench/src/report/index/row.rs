@@ -3,11 +3,12 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use world::checker::{Finding, Verdict};
+use world::checker::Finding;
 use world::error::Error;
 use world::text::{counted, escape_control, percent_encoded, truncate};
 
-use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::outcome::Outcome;
+use crate::output::run_info::RunInfo;
 use crate::output::run_numbers::{RunNumbers, ValueNumbers};
 use crate::output::sweep_info::{Spread, SweepInfo, read_outcomes};
 use crate::output::unfinished_run::UnfinishedRun;
@@ -108,7 +109,7 @@ fn run(store: &Store) -> Result<IndexRow, Unreadable> {
             why: run.why(store).lines().next().unwrap_or_default().to_owned(),
             command: run.reproduce.clone(),
             ..IndexRow::named(
-                VerdictSign::NONE,
+                VerdictSign::of(run.outcome),
                 run.title(),
                 &run.introduction,
                 &format!("seed {}", run.seed),
@@ -117,12 +118,12 @@ fn run(store: &Store) -> Result<IndexRow, Unreadable> {
     }
 
     let info = RunInfo::read(store).map_err(|error| unreadable(&error, "It has no run.json."))?;
-    let sign = VerdictSign::of(&info.outcome);
+    let sign = VerdictSign::of(info.outcome);
     let mut row = IndexRow {
         command: info.reproduce.clone(),
         ..IndexRow::named(sign, info.title(), &info.introduction, &info.seed_in_words())
     };
-    if let RunOutcome::NoVerdict(error) = &info.outcome {
+    if let Some(error) = &info.error {
         row.why = error.lines().next().unwrap_or_default().to_owned();
         return Ok(row);
     }
@@ -139,7 +140,7 @@ fn run(store: &Store) -> Result<IndexRow, Unreadable> {
 fn sweep(store: &Store) -> Result<IndexRow, Unreadable> {
     let info = SweepInfo::read(store)
         .map_err(|error| unreadable(&error, "It is still running, or was killed."))?;
-    let sign = VerdictSign::of_sweep(&info.numbers);
+    let sign = VerdictSign::of(info.numbers.outcome());
     let named = IndexRow::named(sign, info.title(), &info.introduction, &info.seeds_in_words());
     let mut row = IndexRow {
         what: format!("Sweep: {}", named.what),
@@ -154,23 +155,20 @@ fn sweep(store: &Store) -> Result<IndexRow, Unreadable> {
     Ok(row)
 }
 
-/// The first seed whose run has the same verdict as the sweep. `None` if `runs.jsonl` has no such run.
+/// The first seed whose run has the same outcome as the sweep. `None` if `runs.jsonl` has no such run.
 fn seed_to_show(store: &Store, info: &SweepInfo) -> Option<u64> {
-    let numbers = &info.numbers;
-    let verdict = match (numbers.invalid, numbers.no_verdict, numbers.not_passed()) {
-        (1.., _, _) => Some(Verdict::Invalid),
-        (_, 1.., _) => None,
-        (_, _, 1..) => Some(Verdict::Unknown),
-        _ => return Some(info.first_seed),
-    };
-    let mut outcomes = read_outcomes(store).ok()?.map_while(Result::ok);
-    Some(outcomes.find(|outcome| outcome.verdict == verdict && outcome.counts_against())?.seed)
+    if info.numbers.not_passed() == 0 {
+        return Some(info.first_seed);
+    }
+    let worst = info.numbers.outcome();
+    let mut runs = read_outcomes(store).ok()?.map_while(Result::ok);
+    Some(runs.find(|run| run.outcome == worst && run.counts_against())?.seed)
 }
 
 /// Lists the problems that the checks found in a run. Failed operations are normal under faults, so they are listed
 /// only if they may explain why the run isn't valid.
 fn why(info: &RunInfo, findings: &[String]) -> String {
-    let is_valid = info.outcome == RunOutcome::Valid;
+    let is_valid = info.outcome == Outcome::Passed;
     let limits_failures = info.availability.is_some() || info.targets.max_failures.is_some();
     let findings = findings.iter().map(String::as_str);
     let findings =

@@ -4,7 +4,8 @@ use world::checker::Verdict;
 use world::text::{counted, escape_control};
 use world::workload::Results;
 
-use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::outcome::{Doubt, Fault, Outcome};
+use crate::output::run_info::RunInfo;
 use crate::output::summary;
 use crate::report::verdict_sign::VerdictSign;
 
@@ -19,30 +20,31 @@ pub struct VerdictWords {
 }
 
 impl VerdictWords {
-    /// Describes the run's outcome. `results` is `None` if the run has no verdict.
+    /// Describes the run's outcome. `results` is `None` if the run wasn't checked.
     pub fn new(info: &RunInfo, results: Option<&Results>) -> VerdictWords {
+        let sign = VerdictSign::of(info.outcome);
         let mut points = results.map(points).unwrap_or_default();
-        let headline = match &info.outcome {
-            RunOutcome::Valid => {
+        let headline = match info.outcome {
+            Outcome::Passed => {
                 let success = results.map(|results| results.workload.success(&results.stats));
                 success.unwrap_or_default()
             }
-            RunOutcome::Invalid => match points.is_empty() {
+            Outcome::Failed(Fault::Invalid) => match points.is_empty() {
                 true => "A check failed: results.json says which".to_owned(),
                 false => points.remove(0),
             },
-            RunOutcome::Unknown => "The checks were inconclusive".to_owned(),
-            RunOutcome::NoVerdict(error) => {
+            Outcome::Undecided(Doubt::Unknown) => "The checks were inconclusive".to_owned(),
+            Outcome::Failed(Fault::EndedRun) | Outcome::Undecided(Doubt::NoVerdict) => {
+                let error = info.error.as_deref().unwrap_or_default();
                 let (first, details) = error.split_once('\n').unwrap_or((error, ""));
                 let details = escape_control(details.trim_matches('\n')).into_owned();
                 let headline = escape_control(first).into_owned();
-                return VerdictWords { sign: VerdictSign::NONE, headline, points: vec![], details };
+                return VerdictWords { sign, headline, points: vec![], details };
             }
         };
         let change = results.and_then(|results| info.change_of_verdict(results.verdict));
         let panics = info.panics.iter().map(ToString::to_string);
         points.splice(..0, change.iter().chain(&info.caveats).cloned().chain(panics));
-        let sign = VerdictSign::of(&info.outcome);
         VerdictWords { sign, headline, points, details: String::new() }
     }
 }

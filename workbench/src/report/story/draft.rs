@@ -30,7 +30,8 @@ use super::messages::{self, MAX_MESSAGES};
 use super::period::ShownPeriod;
 use super::{claims, errors, exchanges, operations, overload, reconfigurations};
 use crate::options::JudgedAs;
-use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::outcome::{Fault, Outcome};
+use crate::output::run_info::RunInfo;
 use crate::report::causality::CausalPast;
 use crate::report::message_window::{Message, MessageWindow};
 use crate::report::violation::{FirstViolation, Symptom, crash, leading_messages};
@@ -129,7 +130,7 @@ impl CheckFindings {
     fn of(info: &RunInfo, history: &History) -> CheckFindings {
         let mut results = None;
         let mut explanation = Explanation::default();
-        if info.outcome == RunOutcome::Invalid {
+        if info.outcome == Outcome::Failed(Fault::Invalid) {
             let results = results.insert(failing_results(info, history));
             // The history is enough to identify the failing operations, so pass an empty message journal.
             explanation = results.explain(&info.nodes, history, io::empty()).unwrap_or_default();
@@ -381,8 +382,8 @@ fn end_of_failure(info: &RunInfo, history: &History) -> Time {
     let ends =
         history.pairs().map(|(_, _, completed)| completed.map_or(Time::MAX, |event| event.time));
     match (&info.outcome, history.conflict()) {
-        (RunOutcome::Invalid, Some(conflict)) => conflict.claims[1].time,
-        (RunOutcome::Invalid, None) => ends.max().unwrap_or(Time::MAX),
+        (Outcome::Failed(Fault::Invalid), Some(conflict)) => conflict.claims[1].time,
+        (Outcome::Failed(Fault::Invalid), None) => ends.max().unwrap_or(Time::MAX),
         _ => Time::MAX,
     }
 }
@@ -447,8 +448,7 @@ fn faults(message_window: &MessageWindow, history: &History, style: Style) -> Ve
 }
 
 fn crash_line(info: &RunInfo) -> Option<Line> {
-    let RunOutcome::NoVerdict(error) = &info.outcome else { return None };
-    let text = cut(error.lines().next()?, MAX_FAULT_CHARS);
+    let text = cut(info.error.as_ref()?.lines().next()?, MAX_FAULT_CHARS);
     let line = Line::new(crash(info)?.at, Rank::Message(u64::MAX), text);
     Some(Line { importance: Importance::Essential, ..line })
 }

@@ -11,7 +11,7 @@ use super::line::{Importance, Line, Rank};
 use super::logs::LogEntry;
 use crate::output::panics::MAX_MESSAGE_CHARS;
 use crate::output::repetition::ShownText;
-use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::output::run_info::RunInfo;
 use crate::run::rejections::Rejection;
 
 /// A line for each of the `errors`. Repeats are counted. `earlier` has the story's other lines.
@@ -22,7 +22,7 @@ pub fn lines(
     rules: &FoldRules,
     position: impl Fn(&Activity) -> (Time, Rank),
 ) -> Vec<Line> {
-    let fatal_error = if let RunOutcome::NoVerdict(error) = &info.outcome { error } else { "" };
+    let fatal_error = info.error.as_deref().unwrap_or_default();
     let fatal_error = ShownText::new(fatal_error);
     let line = |LogEntry { activity, text, .. }: &LogEntry| {
         let node = &info.nodes[activity.node];

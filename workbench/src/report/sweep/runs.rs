@@ -107,9 +107,7 @@ impl FailingRun {
         let latency = outcome.stable_max_millis.map(|millis| format!("{millis}\u{a0}ms"));
         FailingRun {
             seed: outcome.seed,
-            sign: outcome
-                .verdict
-                .map_or(VerdictSign::NONE, |verdict| VerdictSign::of(&verdict.into())),
+            sign: VerdictSign::of(outcome.outcome),
             reason: truncate(&outcome.reason(), MAX_REASON_CHARS),
             msgs_per_op: msgs_per_op.unwrap_or_else(dash),
             latency: latency.unwrap_or_else(dash),

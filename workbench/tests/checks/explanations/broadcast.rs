@@ -63,7 +63,8 @@ fn a_liveness_check_does_not_hide_the_broadcast_values() {
 
 #[test]
 fn a_route_around_a_partition_is_credited_only_if_partitions_explain_the_failures() {
-    let outcome = |verdict, lost, kills, dropped| SeedOutcome {
+    let outcome = |verdict: Verdict, lost, kills, dropped| SeedOutcome {
+        outcome: verdict.into(),
         verdict: Some(verdict),
         lost,
         kills,

@@ -16,13 +16,13 @@ pub use self::node::{Exit, FailureCause, NodeFailure};
 pub use self::withheld::{Withheld, WithheldReason};
 use crate::time::Time;
 
-/// Maelstrom's exit status for a run without a verdict.
+/// Maelstrom's exit status for a run that could not be checked.
 pub const NO_VERDICT: u8 = 255;
 
 /// Maelstrom's exit status for invalid arguments.
 pub const WRONG_ARGUMENTS: u8 = 254;
 
-/// Why a command failed or a run has no verdict. `Display` gives the message for the user.
+/// Why a command failed, or a run could not be checked. `Display` gives the message for the user.
 #[derive(Debug)]
 pub enum Error {
     /// A node failed: it did not start, did not answer `init`, exited, …
@@ -116,11 +116,6 @@ impl Error {
         Some(Incident { kind, node, at: when.and_then(Moment::time) })
     }
 
-    /// Whether the run has failed, because a fault of the nodes has ended it.
-    pub fn proves_fault(&self) -> bool {
-        self.incident().is_some_and(|incident| incident.proves_fault())
-    }
-
     /// Why the run's verdict is withheld, if it is.
     pub fn withheld_reason(&self) -> Option<WithheldReason> {
         match self {
@@ -157,13 +152,6 @@ impl Error {
 impl From<Withheld> for Error {
     fn from(withheld: Withheld) -> Error {
         Error::Withheld(Box::new(withheld))
-    }
-}
-
-impl Incident {
-    /// Whether this proves a fault of the nodes. A runaway doesn't: real nodes might have the time or memory for it.
-    pub fn proves_fault(&self) -> bool {
-        self.kind != IncidentKind::Runaway
     }
 }
 

@@ -36,8 +36,8 @@ struct Shown {
     title: String,
     /// The current activity, or `None` between rounds. A round is the work that follows a change to the source.
     doing: Option<String>,
-    /// The current round's result, or `None` until it has one.
-    kind: Option<RoundKind>,
+    /// The [class](RoundKind::class) of the current round's result, or `None` until it has one.
+    kind: Option<&'static str>,
     headline: String,
     /// The text to show if there is no report.
     text: Option<String>,
@@ -139,7 +139,7 @@ impl WatchPage {
         let RoundOutcome { kind, headline, text, failure, report, next, .. } = outcome;
         let mut shown = self.shown.lock();
         shown.version += 1;
-        shown.kind = Some(*kind);
+        shown.kind = Some(kind.class());
         shown.headline.clone_from(headline);
         let (text, clues, command) = match failure {
             Some(failed) => (failed.evidence(), failed.clues_for_page(), failed.command.clone()),

@@ -3,7 +3,7 @@
 "use strict";
 
 const PAUSE_MS = 250;
-const SIGNS = { valid: "✓", invalid: "✗", broken: "✗", stopped: "Stopped:" };
+const SIGNS = { valid: "✓", invalid: "✗", unknown: "?", none: "!", broken: "!", stopped: "Stopped:" };
 
 const element = (id) => document.getElementById(id);
 let seen;

@@ -64,7 +64,7 @@ impl<O: Observer> Round<'_, O> {
         failing: &FirstFailure,
         build: Option<&Build>,
     ) -> Result<Explained<'_>, Error> {
-        let (outcome, flags) = (&failing.outcome, self.assessor().flags_of(failing));
+        let (outcome, flags) = (&failing.run, self.assessor().flags_of(failing));
         let command = self.assessor().reproduce_run(failing);
         let mut failed = FailedRound { command: Some(command.clone()), ..self.failed_round(build) };
         if let Some(missed) = &failing.missed {
@@ -103,7 +103,7 @@ impl<O: Observer> Round<'_, O> {
                 &format!("The run can't be shown: {}\n", rerun.why_undiagnosed().await?);
         }
         failed.advice += &runaway_advice(outcome, &command);
-        let failed = failed.with_run(whole(Diagnosis::of_outcome(outcome)));
+        let failed = failed.with_run(whole(Diagnosis::of_seed(outcome)));
         Ok(Explained { failed, rerun: None })
     }
 
@@ -118,14 +118,15 @@ impl<O: Observer> Round<'_, O> {
         let mut text = "The run will appear here.".to_owned();
 
         // The headline has the error's first line. The rest must not wait for a long search.
-        let outcome = &failing.outcome;
+        let outcome = &failing.run;
         let is_slow = outcome.is_endless || matches!(self.subject, WatchSubject::Program(_));
-        if is_slow && let Some((_, rest)) = Diagnosis::of_outcome(outcome).why.split_once('\n') {
+        if is_slow && let Some((_, rest)) = Diagnosis::of_seed(outcome).why.split_once('\n') {
             rest.clone_into(&mut text);
             details += rest;
         }
-        self.observer.judged(RoundKind::Invalid, &headline, &details);
-        self.observer.found(&RoundOutcome::of(RoundKind::Invalid, &headline, text));
+        let kind = RoundKind::Tested(failing.run.outcome);
+        self.observer.judged(kind, &headline, &details);
+        self.observer.found(&RoundOutcome::of(kind, &headline, text));
     }
 
     fn smallest_run<'a>(
@@ -151,8 +152,8 @@ impl<O: Observer> Round<'_, O> {
 
         // After Ctrl-C, a large run isn't executed again. It has the seed's kind of failure, but not its figures.
         let mut diagnosis = shrunk.diagnosis.take().unwrap_or_else(|| Diagnosis {
-            problem: failing.outcome.failure.clone().map(String::from).unwrap_or_default(),
-            ..Diagnosis::of_outcome(&failing.outcome)
+            problem: failing.run.failure.clone().map(String::from).unwrap_or_default(),
+            ..Diagnosis::of_seed(&failing.run)
         });
         shrunk.warnings.retain(|warning| !diagnosis.clues.contains(warning));
         diagnosis.clues += &shrunk.warnings.concat();

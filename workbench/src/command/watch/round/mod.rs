@@ -12,12 +12,11 @@ use std::fmt;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use world::checker::Verdict;
 use world::error::Error;
 use world::text::wrap;
 
 use super::curriculum::RoundSetup;
-use super::failed_round::{FailedRound, FailurePart, failing_headline};
+use super::failed_round::{FailedRound, FailurePart};
 use super::interruption::Interruption;
 use super::round_outcome::{Observer, RoundKind, RoundOutcome};
 use super::subject::WatchSubject;
@@ -94,15 +93,14 @@ impl<O: Observer> Round<'_, O> {
 
     /// Shows a failure that no single run has caused.
     fn without_run(&self, failure: &Unmet, swept: &Swept, build: Option<&Build>) -> RoundOutcome {
-        let mut failed = self.failed_round(build);
+        let (outcome, problem) = (failure.outcome(), failure.headline());
+        let mut failed = FailedRound { outcome, problem, ..self.failed_round(build) };
         match failure {
             Unmet::NoEvidence(_) | Unmet::UntestedRules(_) => {
-                failed.headline = failing_headline(Some(Verdict::Unknown), &failure.headline());
                 failed.notes = failure.details();
                 failed.advice += &self.assessor().warnings(swept);
             }
             Unmet::BrokenRule(output) => {
-                failed.headline = failing_headline(Some(Verdict::Invalid), &failure.headline());
                 failed.broken_rule = Some(output.clone());
                 let challenge = self.setup.requirements.listed.as_deref().unwrap_or_default();
                 failed.command =
@@ -167,6 +165,6 @@ impl<O: Observer> ProgressListener for Round<'_, O> {
     }
 
     fn checkpoint_is_reached(&self, title: &str) {
-        self.observer.judged(RoundKind::Valid, &format!("{title} is reached."), "");
+        self.observer.judged(RoundKind::PASSED, &format!("{title} is reached."), "");
     }
 }

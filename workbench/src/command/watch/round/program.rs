@@ -1,6 +1,5 @@
 //! The round of a program in any language. Its runs take real time, so a valid one is shown only after the sweep.
 
-use world::checker::Verdict;
 use world::error::Error;
 use world::text::counted;
 
@@ -11,6 +10,7 @@ use crate::command::shared::stale_program;
 use crate::command::watch::failed_round::{FailedRound, FailurePart, ShownRun};
 use crate::command::watch::program::WatchedProgram;
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome};
+use crate::outcome::{Doubt, Outcome};
 
 impl<O: Observer> Round<'_, O> {
     pub(super) async fn run_program(
@@ -26,11 +26,11 @@ impl<O: Observer> Round<'_, O> {
         let Assessment { result, swept } = self.assessor().assess().await?;
         match result {
             Ok(_) => self.show_valid_run(&swept).await,
-            Err(unmet @ Unmet::Unfinished { is_caused_by_nodes: true, .. }) => {
+            Err(unmet @ Unmet::Unfinished { outcome: Outcome::Failed(_), .. }) => {
                 Ok(RoundOutcome::unfinished("The program does not run.", &unmet))
             }
             Err(Unmet::Unfinished { output, .. }) => Ok(does_not_run(output)),
-            Err(Unmet::Run(failing)) => match failing.outcome.error {
+            Err(Unmet::Run(failing)) => match failing.run.error {
                 Some(error) if Error::is_system_message(&error) => Ok(does_not_run(error + "\n")),
                 _ => self.show_failure(&failing, &swept, None).await,
             },
@@ -42,7 +42,7 @@ impl<O: Observer> Round<'_, O> {
     async fn show_valid_run(&self, swept: &Swept) -> Result<RoundOutcome, Error> {
         let took = format!("Swept in {:.0} s.", swept.took.as_secs_f64());
         let headline = format!("No run failed in {}.", counted(self.seeds, "seed"));
-        self.observer.judged(RoundKind::Valid, &headline, "");
+        self.observer.judged(RoundKind::PASSED, &headline, "");
         self.observer.found(&self.passed(RoundOutcome::valid(), swept, &took));
 
         let seed = self.first_seed();
@@ -53,8 +53,9 @@ impl<O: Observer> Round<'_, O> {
 
         // Real processes may fail on a seed that was valid before. An unknown verdict doesn't count as a failure,
         // because a busy machine is the likely cause.
-        let failure =
-            rerun.diagnosis.take_if(|diagnosis| diagnosis.verdict != Some(Verdict::Unknown));
+        let failure = rerun
+            .diagnosis
+            .take_if(|diagnosis| diagnosis.outcome != Outcome::Undecided(Doubt::Unknown));
         let Some(diagnosis) = failure else {
             return Ok(self.passed(self.valid_run(rerun).await?, swept, &took));
         };

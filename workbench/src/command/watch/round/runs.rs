@@ -136,7 +136,7 @@ impl<O: Observer> Round<'_, O> {
         let backtrace = rerun.backtrace.clone();
         let report = self.report(rerun).await?;
         let text = remarks(&Store::folder(&self.latest())) + &backtrace;
-        Ok(RoundOutcome { report, ..RoundOutcome::of(RoundKind::Valid, "", text) })
+        Ok(RoundOutcome { report, ..RoundOutcome::of(RoundKind::PASSED, "", text) })
     }
 }
 

@@ -80,7 +80,7 @@ impl<O: Observer> ProgressListener for StageProgress<'_, O> {
     async fn first_seed_is_valid(&self) -> Result<(), Error> {
         let seed = self.round.first_seed();
         let headline = format!("Seed {seed} is valid. {}", self.build);
-        self.round.observer.judged(RoundKind::Valid, &headline, "");
+        self.round.observer.judged(RoundKind::PASSED, &headline, "");
 
         let rerun = self.round.rerun(self.round.flags(), seed).await?;
         let mut run = RoundOutcome { headline, ..self.round.valid_run(rerun).await? };

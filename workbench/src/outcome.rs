@@ -1,0 +1,185 @@
+//! A run has exactly one *outcome*: it has passed, it has failed, or it is undecided.
+//!
+//! A checker's [`Verdict`] isn't enough, because a run can end before it is checked. If a node crashes, the run has
+//! failed, although no checker has seen it. If the machine was overloaded, the run says nothing about the nodes.
+//!
+//! [`Outcome::new`] is the only place that decides this. The result is stored with the run, and every sign, colour,
+//! count, headline and exit status comes from it. A sweep or an assessment has the worst outcome of its parts.
+
+use anstyle::{AnsiColor, Style};
+use serde::{Deserialize, Serialize};
+use world::checker::Verdict;
+use world::error::{Error, IncidentKind, NO_VERDICT};
+use world::workload::Results;
+
+/// How a run has ended, ordered from best to worst.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(from = "StoredOutcome", into = "StoredOutcome")]
+pub enum Outcome {
+    /// Every check has passed.
+    Passed,
+    /// The run proves nothing about the nodes.
+    Undecided(Doubt),
+    /// The run proves that the nodes are wrong.
+    Failed(Fault),
+}
+
+/// Why a run is undecided.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Doubt {
+    /// The checks were inconclusive.
+    Unknown,
+    /// The run could not finish, or its result can't be believed. An error says why.
+    NoVerdict,
+}
+
+/// How a run has failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Fault {
+    /// A check has found a violation.
+    Invalid,
+    /// The nodes ended the run before it could be checked, for example with a crash. An error says how.
+    EndedRun,
+}
+
+impl Outcome {
+    /// Every outcome, from best to worst.
+    pub const ALL: [Outcome; 5] = [
+        Outcome::Passed,
+        Outcome::Undecided(Doubt::Unknown),
+        Outcome::Undecided(Doubt::NoVerdict),
+        Outcome::Failed(Fault::Invalid),
+        Outcome::Failed(Fault::EndedRun),
+    ];
+
+    /// The outcome of a run that has this `verdict`, or else that the nodes have ended with this `incident`.
+    pub fn new(verdict: Option<Verdict>, incident: Option<IncidentKind>) -> Outcome {
+        use IncidentKind::{Exit, FailedSetUp, NotReading, Runaway, ServiceCall, Storm};
+        match (verdict, incident) {
+            (Some(Verdict::Valid), _) => Outcome::Passed,
+            (Some(Verdict::Invalid), _) => Outcome::Failed(Fault::Invalid),
+            (Some(Verdict::Unknown), _) => Outcome::Undecided(Doubt::Unknown),
+            (None, Some(Exit | FailedSetUp | NotReading | ServiceCall | Storm)) => {
+                Outcome::Failed(Fault::EndedRun)
+            }
+            // Real nodes might have the time or the memory that these nodes were denied.
+            (None, Some(Runaway)) => Outcome::Undecided(Doubt::NoVerdict),
+            // The user, the machine or the workbench has ended the run.
+            (None, None) => Outcome::Undecided(Doubt::NoVerdict),
+        }
+    }
+
+    /// The outcome of a run that was checked, or that an error has ended.
+    pub fn of(checked: &Result<Results, Error>) -> Outcome {
+        match checked {
+            Ok(results) => results.verdict.into(),
+            Err(error) => error.into(),
+        }
+    }
+
+    /// Whether this is [`Outcome::Failed`].
+    pub fn is_failed(self) -> bool {
+        matches!(self, Outcome::Failed(_))
+    }
+
+    /// The checkers' verdict. `None` if the run wasn't checked.
+    pub fn verdict(self) -> Option<Verdict> {
+        match self {
+            Outcome::Passed => Some(Verdict::Valid),
+            Outcome::Undecided(Doubt::Unknown) => Some(Verdict::Unknown),
+            Outcome::Failed(Fault::Invalid) => Some(Verdict::Invalid),
+            Outcome::Undecided(Doubt::NoVerdict) | Outcome::Failed(Fault::EndedRun) => None,
+        }
+    }
+
+    /// The words that follow a count of runs, as in `3 invalid`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Outcome::Passed => "valid",
+            Outcome::Undecided(Doubt::Unknown) => "unknown",
+            Outcome::Undecided(Doubt::NoVerdict) => "without verdict",
+            Outcome::Failed(Fault::Invalid) => "invalid",
+            Outcome::Failed(Fault::EndedRun) => "failed early",
+        }
+    }
+
+    /// The words that follow a single run in a sentence, as in `The run is invalid`.
+    pub fn predicate(self) -> &'static str {
+        match self {
+            Outcome::Passed => "is valid",
+            Outcome::Undecided(Doubt::Unknown) => "is unknown",
+            Outcome::Undecided(Doubt::NoVerdict) => "has no verdict",
+            Outcome::Failed(Fault::Invalid) => "is invalid",
+            Outcome::Failed(Fault::EndedRun) => "failed",
+        }
+    }
+
+    /// The colour in a terminal.
+    pub fn style(self) -> Style {
+        let colour = match self {
+            Outcome::Passed => AnsiColor::Green,
+            Outcome::Undecided(_) => AnsiColor::Yellow,
+            Outcome::Failed(_) => AnsiColor::Red,
+        };
+        colour.on_default()
+    }
+
+    /// Maelstrom's exit status, which is the same for all runs that weren't checked.
+    pub fn exit_status(self) -> u8 {
+        self.verdict().map_or(NO_VERDICT, Verdict::exit_status)
+    }
+}
+
+/// Nothing is known about a run until it has ended.
+impl Default for Outcome {
+    fn default() -> Outcome {
+        Outcome::Undecided(Doubt::NoVerdict)
+    }
+}
+
+impl From<Verdict> for Outcome {
+    fn from(verdict: Verdict) -> Outcome {
+        Outcome::new(Some(verdict), None)
+    }
+}
+
+impl From<&Error> for Outcome {
+    fn from(error: &Error) -> Outcome {
+        Outcome::new(None, error.incident().map(|incident| incident.kind))
+    }
+}
+
+/// An outcome in a file is one word.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum StoredOutcome {
+    Valid,
+    Unknown,
+    NoVerdict,
+    Invalid,
+    Failed,
+}
+
+impl From<Outcome> for StoredOutcome {
+    fn from(outcome: Outcome) -> StoredOutcome {
+        match outcome {
+            Outcome::Passed => StoredOutcome::Valid,
+            Outcome::Undecided(Doubt::Unknown) => StoredOutcome::Unknown,
+            Outcome::Undecided(Doubt::NoVerdict) => StoredOutcome::NoVerdict,
+            Outcome::Failed(Fault::Invalid) => StoredOutcome::Invalid,
+            Outcome::Failed(Fault::EndedRun) => StoredOutcome::Failed,
+        }
+    }
+}
+
+impl From<StoredOutcome> for Outcome {
+    fn from(stored: StoredOutcome) -> Outcome {
+        match stored {
+            StoredOutcome::Valid => Outcome::Passed,
+            StoredOutcome::Unknown => Outcome::Undecided(Doubt::Unknown),
+            StoredOutcome::NoVerdict => Outcome::Undecided(Doubt::NoVerdict),
+            StoredOutcome::Invalid => Outcome::Failed(Fault::Invalid),
+            StoredOutcome::Failed => Outcome::Failed(Fault::EndedRun),
+        }
+    }
+}
