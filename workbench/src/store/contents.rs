@@ -5,15 +5,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};
 
-use hmac_sha256::Hash;
 use world::error::Error;
 
-use super::{JUDGEMENT, MEMBERSHIP, RUNS, Store, UNFINISHED};
+use super::{JUDGEMENT, MEMBERSHIP, RUNS, Store, UNFINISHED, scenario_hash};
 
 const SCENARIO: &str = "scenario.toml";
-
-/// The SHA-256 of the scenario as the workbench wrote it.
-const SCENARIO_HASH: &str = ".scenario.sha256";
 
 /// The names of all files that the workbench writes for a run or a sweep, or that earlier versions wrote.
 pub(crate) const FILES: [&str; 30] = [
@@ -55,7 +51,8 @@ const FOLDERS: [&str; 2] = ["example", "node-logs"];
 impl Store {
     /// Writes `scenario.toml`, and a hash by which [`Store::edited_scenario`] recognises the original.
     pub fn write_scenario(&self, text: &str) -> Result<(), Error> {
-        self.write(SCENARIO_HASH, |file| file.write_all(&Hash::hash(text.as_bytes())))?;
+        let hash = scenario_hash::path(Path::new(SCENARIO)).display().to_string();
+        self.write(&hash, |file| file.write_all(&scenario_hash::of(text.as_bytes())))?;
         self.write(SCENARIO, |file| file.write_all(text.as_bytes()))
     }
 
@@ -91,8 +88,8 @@ fn is_edited(scenario: &Path) -> io::Result<bool> {
     /// A scenario may be written just after the run's record.
     const MARGIN: Duration = Duration::from_secs(2);
 
-    if let Ok(hash) = fs::read(scenario.with_file_name(SCENARIO_HASH)) {
-        return Ok(hash != Hash::hash(&fs::read(scenario)?));
+    if let Some(is_original) = scenario_hash::matches(scenario) {
+        return Ok(!is_original);
     }
     // Without a hash, compare its time with a file that `check` and `report` never rewrite.
     let record = ["journal.jsonl", RUNS].map(|name| scenario.with_file_name(name));

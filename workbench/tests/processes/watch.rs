@@ -22,6 +22,7 @@ use crate::simulated::RUN_AS_SIMULATION;
 
 crate::tests![
     every_save_is_built_and_swept_and_shown,
+    an_edited_scenario_survives_the_next_round,
     a_save_during_a_build_cancels_the_build,
     a_stage_that_meets_its_challenge_can_continue_to_the_next,
     enter_continues_to_the_next_challenge,
@@ -242,6 +243,34 @@ impl Watch {
         assert_eq!(finished.code, Some(0), "{}", finished.stderr);
         finished
     }
+}
+
+fn an_edited_scenario_survives_the_next_round() {
+    let watch = Watch::start("silent");
+    let read = |path: &str| fs::read_to_string(watch.folder.join(path)).unwrap_or_default();
+    let fail_again = || {
+        watch.save("broken");
+        watch.wait_for("broken");
+        watch.save("silent");
+        watch.wait_for("invalid")
+    };
+    watch.wait_for("invalid");
+    fail_again();
+    assert!(!watch.folder.join("my-stage/experiments").exists(), "nothing was edited");
+
+    let (kept, original) = ("target/watch/my-stage.toml", read("target/watch/my-stage.toml"));
+    let stored = watch.folder.join("target/watch/my-stage/latest/scenario.toml");
+    let stored = stored.canonicalize().expect("a stored run");
+    fs::write(&stored, "# mine").expect("a file");
+    for number in 1..=2 {
+        let edited = format!("{original}# edit {number}\n");
+        fs::write(watch.folder.join(kept), &edited).expect("a file");
+        let moved = format!("my-stage/experiments/edited-{number}.toml");
+        assert!(fail_again()["clues"].to_string().contains(&moved));
+        assert_eq!((read(&moved), read(kept)), (edited, original.clone()));
+    }
+    assert_eq!(fs::read_to_string(stored).expect("the edited run"), "# mine");
+    watch.end();
 }
 
 fn every_save_is_built_and_swept_and_shown() {

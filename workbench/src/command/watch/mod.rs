@@ -12,6 +12,7 @@ mod example;
 mod failed_round;
 mod hints;
 mod interruption;
+mod kept_scenario;
 mod keyboard;
 mod lab;
 mod page;

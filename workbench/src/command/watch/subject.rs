@@ -1,17 +1,15 @@
 //! What is watched: a stage, which is built and simulated, or a program, which runs as real processes.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use runner::cluster::program::NodeCommand;
 use tokio::process::Command;
 use workbench_make::Goal;
-use workbench_make::files;
 use workbench_make::shell::quoted;
-use world::error::Error;
 use world::text::joined;
 
 use super::changes::FileChanges;
+use super::kept_scenario::KeptScenario;
 use super::program::WatchedProgram;
 use crate::assessment::Tester;
 use crate::command::shared::shrinking::{make_scenario_command, shrink_scenario_command};
@@ -24,6 +22,9 @@ const COMMON: &str = "common";
 /// Holds the latest runs of each watched stage, as in `target/watch/echo`. They can't go into `store/`, because
 /// Maelstrom's start page breaks unless every run's folder in `store/` is named with a timestamp.
 pub(super) const STORE: &str = "target/watch";
+
+/// The folder in a stage that holds the user's own scenarios.
+pub(super) const EXPERIMENTS: &str = "experiments";
 
 #[derive(Debug)]
 pub enum WatchSubject {
@@ -56,21 +57,17 @@ impl WatchSubject {
         }
     }
 
-    /// Copies a scenario to a path that survives the next change, so that the user can test a fix with the scenario.
-    /// Returns the command that runs the copy.
-    pub fn keep_scenario(&self, scenario: &Path, flags: &[String]) -> Result<String, Error> {
-        let kept = self.kept_scenario();
-        let text = fs::read(scenario).map_err(Error::path("read", scenario))?;
-        files::replace(&kept, text).map_err(Error::path("write", &kept))?;
-        let kept = kept.to_string_lossy();
+    /// The command that runs the [kept scenario](WatchSubject::kept_scenario).
+    pub fn scenario_command(&self, flags: &[String]) -> String {
+        let kept = self.kept_scenario().path.to_string_lossy().into_owned();
         let make =
             parse(flags).and_then(|options| make_scenario_command(&kept, &options, self.node()));
-        Ok(make.map_or_else(|| self.test_command(&["--scenario", &kept]), |make| make.to_string()))
+        make.map_or_else(|| self.test_command(&["--scenario", &kept]), |make| make.to_string())
     }
 
     /// The command that shrinks the kept scenario further.
     pub fn shrink_command(&self, flags: &[String]) -> Option<String> {
-        let (scenario, options) = (self.kept_scenario(), parse(flags)?);
+        let (scenario, options) = (self.kept_scenario().path, parse(flags)?);
         if let Some(node) = self.node() {
             return Some(shrink_scenario_command(&scenario, &options, node));
         }
@@ -78,11 +75,18 @@ impl WatchSubject {
         Some(simulate.with_goal(Goal::Shrink).to_string())
     }
 
-    fn kept_scenario(&self) -> PathBuf {
-        self.store().with_file_name(match self {
-            WatchSubject::Stage(program) => format!("{}.toml", program.stage),
-            WatchSubject::Program(_) => "smallest.toml".into(),
-        })
+    pub fn kept_scenario(&self) -> KeptScenario {
+        let store = self.store();
+        match self {
+            WatchSubject::Stage(program) => KeptScenario {
+                path: store.with_file_name(format!("{}.toml", program.stage)),
+                edits: stage_crate(&program.stage).folder.join(EXPERIMENTS),
+            },
+            WatchSubject::Program(_) => KeptScenario {
+                path: store.with_file_name("smallest.toml"),
+                edits: store.with_file_name(""),
+            },
+        }
     }
 
     /// The `test` command with these flags, as a person would type it.

@@ -11,6 +11,7 @@ use workbench_make::workspace::StageCrate;
 use world::error::Error;
 
 use crate::command::subprocess::stage_program::stage_crate;
+use crate::command::watch::subject::EXPERIMENTS;
 
 const MAX_NAME: usize = 60;
 
@@ -24,7 +25,7 @@ pub struct ExperimentStore {
 impl ExperimentStore {
     pub fn of(stage: &str) -> ExperimentStore {
         let stage_crate = stage_crate(stage);
-        let folder = stage_crate.folder.join("experiments");
+        let folder = stage_crate.folder.join(EXPERIMENTS);
         ExperimentStore { stage: stage.to_owned(), stage_crate, folder }
     }
 

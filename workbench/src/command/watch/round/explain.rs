@@ -142,7 +142,8 @@ impl<O: Observer> Round<'_, O> {
         let scenario = self.latest().join("scenario.toml");
         failed.scenario = fs::read_to_string(&scenario).ok();
         if failed.scenario.is_some() {
-            failed.command = Some(self.subject.keep_scenario(&scenario, self.flags())?);
+            failed.advice.extend(self.subject.kept_scenario().replace_with(&scenario)?);
+            failed.command = Some(self.subject.scenario_command(self.flags()));
             if search.as_ref().is_some_and(|search| search.is_cut_short)
                 && let Some(command) = self.subject.shrink_command(self.flags())
             {

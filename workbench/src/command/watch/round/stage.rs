@@ -1,7 +1,6 @@
 //! The round of a Rust stage. It starts with a build, and shows the report of the first seed while the others run.
 
 use std::cell::RefCell;
-use std::fs;
 
 use tokio::time::Instant;
 use world::error::Error;
@@ -11,6 +10,7 @@ use crate::assessment::{Assessment, ProgressListener, Unmet};
 use crate::command::subprocess::child::Finished;
 use crate::command::subprocess::stage_program::StageProgram;
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took};
+use crate::store;
 
 impl<O: Observer> Round<'_, O> {
     pub(super) async fn run_stage(&self, stage: &StageProgram) -> Result<RoundOutcome, Error> {
@@ -38,10 +38,16 @@ impl<O: Observer> Round<'_, O> {
         }
     }
 
+    /// Removes the runs of earlier rounds. Like `make prune`, it spares a run whose scenario the user has edited.
     fn remove_stored_runs(&self) -> Result<(), Error> {
-        let store = self.subject.store();
-        if store.exists() {
-            fs::remove_dir_all(&store).map_err(Error::path("remove", &store))?;
+        let root = self.subject.store();
+        if !root.exists() {
+            return Ok(());
+        }
+        for run in store::folders(&root)? {
+            if run.edited_scenario()?.is_none() {
+                run.remove()?;
+            }
         }
         Ok(())
     }
