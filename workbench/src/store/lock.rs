@@ -22,7 +22,7 @@ impl Lock {
     }
 
     /// Takes an exclusive lock on `path`. Fails with `WouldBlock` if it is already locked.
-    pub(super) fn try_alone(path: &Path) -> io::Result<Lock> {
+    pub fn try_alone(path: &Path) -> io::Result<Lock> {
         let file = File::open(path)?;
         file.try_lock()?;
         Ok(Lock(file))

@@ -49,6 +49,7 @@ crate::tests![
     a_run_that_a_node_ends_says_why,
     flags_without_effect_on_watch_are_rejected,
     a_port_in_use_is_reported,
+    a_stage_is_watched_only_once_at_a_time,
 ];
 
 /// A fake cargo. The source `broken` fails to compile, and the source `slow` makes the build hang. Rule tests
@@ -803,4 +804,12 @@ fn a_port_in_use_is_reported() {
     let launcher = in_workspace("forwards", &format!("{watch} {} {FLAGS}", address.port()));
     let words = [&*format!("cannot listen on {address}: "), "Choose another port with PORT="];
     launcher.run().fails(254, &words);
+}
+
+fn a_stage_is_watched_only_once_at_a_time() {
+    let first = Watch::start("silent");
+    first.wait_for("invalid");
+    let second = launcher("silent", FLAGS).with(|command, _| command.current_dir(&first.folder));
+    second.run().fails(254, &["my-stage is already being watched"]);
+    first.end();
 }

@@ -123,6 +123,7 @@ impl WatchArguments {
             Err(error) => return Ok(usage_status(&error)),
         };
         check(&options, &subject)?;
+        let _lock = subject.lock()?;
         let opened = self.open.map(|path| Experiment::read(ScenarioFile::open(&path)?));
         let opened = opened.transpose()?;
         let server =

@@ -1,11 +1,14 @@
 //! What is watched: a stage, which is built and simulated, or a program, which runs as real processes.
 
+use std::fs::{self, File};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use runner::cluster::program::NodeCommand;
 use tokio::process::Command;
 use workbench_make::Goal;
 use workbench_make::shell::quoted;
+use world::error::Error;
 use world::text::joined;
 
 use super::changes::FileChanges;
@@ -15,6 +18,7 @@ use crate::assessment::Tester;
 use crate::command::shared::shrinking::{make_scenario_command, shrink_scenario_command};
 use crate::command::subprocess::stage_program::{StageProgram, stage_crate};
 use crate::options::Options;
+use crate::store::lock::Lock;
 
 /// The crate that every stage depends on.
 const COMMON: &str = "common";
@@ -46,6 +50,24 @@ impl WatchSubject {
         match self {
             WatchSubject::Stage(program) => Path::new(STORE).join(&program.stage),
             WatchSubject::Program(watched) => watched.program.store(),
+        }
+    }
+
+    /// Claims the subject's files until the result is dropped. Fails if another `watch` has them, because the two would
+    /// delete and show each other's runs. A program needs no lock, since each `watch` gives it a new folder.
+    pub fn lock(&self) -> Result<Option<Lock>, Error> {
+        let WatchSubject::Stage(StageProgram { stage, .. }) = self else { return Ok(None) };
+        let name = stage.replace('/', "-");
+        let path = Path::new(STORE).join(format!(".{name}.lock"));
+        fs::create_dir_all(STORE).map_err(Error::path("create", STORE))?;
+        File::create(&path).map_err(Error::path("create", &path))?;
+        match Lock::try_alone(&path) {
+            Err(error) if error.kind() == ErrorKind::WouldBlock => Err(Error::Usage(format!(
+                "{stage} is already being watched, in another terminal. Use that page, which has the lab too, or \
+                 stop that command with Ctrl-C"
+            ))),
+            // Some file systems don't support locks.
+            locked => Ok(locked.ok()),
         }
     }
 
