@@ -28,8 +28,11 @@ use crate::command::shared::stale_program::sources;
 /// in several steps, and a formatter may then write it again.
 const INTERVAL: Duration = Duration::from_millis(50);
 
-/// Limits the load on a slow drive. For example, if a poll takes 100 ms, we wait 2 s before the next poll.
+/// Limits the load on a slow drive. For example, if a poll takes 10 ms, we wait 200 ms before the next poll.
 const IDLE_FACTOR: u32 = 20;
+
+/// A poll can seem to take hours, if the process is suspended in the middle of it.
+const MAX_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The workspace's configuration files. `Cargo.lock` is omitted, because a build writes it.
 const SETTINGS: [&str; 3] = ["Cargo.toml", ".cargo/config.toml", "rust-toolchain.toml"];
@@ -124,7 +127,7 @@ impl FileChanges {
         loop {
             let start = Instant::now();
             let found = self.poll();
-            let interval = INTERVAL.max(start.elapsed() * IDLE_FACTOR);
+            let interval = (start.elapsed() * IDLE_FACTOR).clamp(INTERVAL, MAX_INTERVAL);
             let mut changed = differences(&found, &self.seen);
             let was_running = std::mem::replace(&mut self.was_running, is_running.get());
             if let Some(authors) = &mut self.authors {
