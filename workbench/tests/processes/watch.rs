@@ -64,7 +64,7 @@ case $* in *--quiet*) ;; *) echo '    Blocking waiting for file lock on build di
 source=$(cat my-stage/src/lib.rs)
 case $source in
     broken) echo 'error: my-stage/src/lib.rs is broken' >&2; exit 101;;
-    slow) sleep 100 & echo $! >>sleep.pids; wait;;
+    slow) trap 'echo $$ >>cleaned.pids; exit 1' TERM; sleep 100 & echo $! >>sleep.pids; wait;;
 esac
 [ -f warnings ] && cat warnings >&2
 echo $source >built

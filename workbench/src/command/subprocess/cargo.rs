@@ -1,9 +1,5 @@
 //! Runs cargo, and separates its status lines, such as `Compiling tokio`, from the compiler's messages.
 
-use std::future::pending;
-use std::ops::ControlFlow;
-use std::pin::pin;
-
 use anstream::adapter::strip_str;
 use tokio::process::Command;
 use world::error::Error;
@@ -34,10 +30,8 @@ const VERB_COLUMNS: usize = 12;
 /// Fails if cargo cannot be started.
 pub async fn run(command: &mut Command, on_status: &dyn Fn(&str)) -> Result<Finished, Error> {
     command.env("CARGO_TERM_PROGRESS_WHEN", "never");
-    let mut discard = |_: &str| ControlFlow::Continue(());
     let mut report = |line: &str| status_in(line).iter().for_each(|status| on_status(status));
-    let finished =
-        child::run_observed(command, &[], &mut discard, &mut report, pin!(pending())).await?;
+    let finished = child::run_build(command, &mut report).await?;
     let messages = finished.stderr.split_inclusive('\n').filter(|line| status_in(line).is_none());
     Ok(Finished { stderr: messages.collect(), ..finished })
 }

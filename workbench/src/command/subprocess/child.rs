@@ -64,9 +64,31 @@ pub async fn run_observed(
     on_stderr: &mut dyn FnMut(&str),
     interrupt: Pin<&mut dyn Future<Output = ()>>,
 ) -> Result<Finished, Error> {
+    let group = ProcessGroup::start(Cancellation::Kill)?;
+    run_in_group(group, command, input, on_stdout, on_stderr, interrupt).await
+}
+
+/// Runs a build, and passes each line of stderr to `on_stderr`. If the future is dropped, the compiler and the linker get
+/// a moment to remove their temporary files.
+pub async fn run_build(
+    command: &mut Command,
+    on_stderr: &mut dyn FnMut(&str),
+) -> Result<Finished, Error> {
+    let group = ProcessGroup::start(Cancellation::Terminate)?;
+    let mut discard = |_: &str| ControlFlow::Continue(());
+    run_in_group(group, command, &[], &mut discard, on_stderr, pin!(pending())).await
+}
+
+async fn run_in_group(
+    group: ProcessGroup,
+    command: &mut Command,
+    input: &[u8],
+    on_stdout: &mut dyn FnMut(&str) -> ControlFlow<()>,
+    on_stderr: &mut dyn FnMut(&str),
+    interrupt: Pin<&mut dyn Future<Output = ()>>,
+) -> Result<Finished, Error> {
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let program = command.as_std().get_program().display().to_string();
-    let group = ProcessGroup::start().map_err(Error::path("run", SHELL))?;
     let spawned = command.process_group(group.id.as_raw_pid()).spawn();
     let mut child = spawned.map_err(Error::path("run", &program))?;
     let mut stdin = child.stdin.take().expect("stdin is piped");
@@ -121,11 +143,21 @@ pub async fn run_observed(
     };
     listened.map_err(Error::path("listen to", &program))?;
     let status = child.wait().await.map_err(Error::path("wait for", &program))?;
+    group.kill();
     let stderr = String::from_utf8_lossy(&errors).into_owned();
     Ok(Finished { status, stdout: String::new(), stderr })
 }
 
 const SHELL: &str = "/bin/sh";
+
+/// How a process group ends if its program is still running.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Cancellation {
+    /// With SIGKILL.
+    Kill,
+    /// With SIGTERM, and with SIGKILL a second later. Nobody waits for that.
+    Terminate,
+}
 
 /// A process group that is killed when this value is dropped, or when this process dies.
 ///
@@ -134,20 +166,30 @@ const SHELL: &str = "/bin/sh";
 /// group. While the shell lives, the group's ID can't be reused.
 struct ProcessGroup {
     id: Pid,
+    cancellation: Cancellation,
     _leader: Child,
 }
 
 impl ProcessGroup {
-    fn start() -> io::Result<ProcessGroup> {
+    fn start(cancellation: Cancellation) -> Result<ProcessGroup, Error> {
+        let script = match cancellation {
+            Cancellation::Kill => "read line; kill -s KILL 0",
+            // A stopped process handles SIGTERM only after SIGCONT.
+            Cancellation::Terminate => {
+                "trap '' HUP TERM; read line; kill -s TERM 0; kill -s CONT 0; sleep 1; kill -s KILL 0"
+            }
+        };
         let leader = Command::new(SHELL)
-            .args(["-c", "read line; kill -s KILL 0"])
+            .args(["-c", script])
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .process_group(0)
-            .spawn()?;
+            .spawn()
+            .map_err(Error::path("run", SHELL))?;
         let id = leader.id().and_then(|id| Pid::from_raw(id as i32));
-        Ok(ProcessGroup { id: id.ok_or(io::ErrorKind::NotFound)?, _leader: leader })
+        let id = id.expect("a child has an ID until it has been waited for");
+        Ok(ProcessGroup { id, cancellation, _leader: leader })
     }
 
     fn kill(&self) {
@@ -158,6 +200,9 @@ impl ProcessGroup {
 
 impl Drop for ProcessGroup {
     fn drop(&mut self) {
-        self.kill();
+        // Otherwise the leader ends the group, because dropping it closes its pipe.
+        if self.cancellation == Cancellation::Kill {
+            self.kill();
+        }
     }
 }
