@@ -74,7 +74,7 @@ impl ProcessAssessArguments {
         let program =
             ProcessProgram::new(NodeCommand { file: bin, arguments }, Terminal::detect())?;
         program.clean()?;
-        stale_program::warn(&program.node.file);
+        stale_program::reject(&program.node.file)?;
         challenge.assess(Assessed::Program(program.name()), &program)
     }
 }

@@ -41,7 +41,7 @@ impl ProcessSweepArguments {
     pub fn run(self) -> Result<u8, Error> {
         let (nodes, options) = self.prepare()?;
         let node = self.program.command();
-        stale_program::warn(&node.file);
+        stale_program::reject(&node.file)?;
         sweep(&nodes, Some(&node), &options, self.seeds(), &self.limits, Terminal::detect())
     }
 

@@ -59,7 +59,7 @@ impl ProcessShrinkArguments {
         check_for_processes(&options)?;
         options.check_sweep()?;
         options.without_effect().iter().for_each(|note| print_stderr(note));
-        stale_program::warn(&program.bin);
+        stale_program::reject(&program.bin)?;
         let mut interrupt = Interrupt::of_process()?;
         let pool = ProcessPool::new(program.command());
         jobs.inspect(|jobs| pool.limit(*jobs));

@@ -42,7 +42,7 @@ impl TestArguments {
     /// Runs the cluster `--test-count` times. Returns the exit status of the worst run.
     pub fn run(self) -> Result<u8, Error> {
         check_for_processes(&self.options)?;
-        stale_program::warn(&self.program.bin);
+        stale_program::reject(&self.program.bin)?;
         block_on(self.run_all(Terminal::detect()))
     }
 
@@ -63,8 +63,7 @@ impl TestArguments {
                 Processes::start(&node, &options.nodes, folders, logs).map(Cluster::Processes)
             };
             let watchdog = Watchdog::default();
-            let stale = stale_program::describe(&node.file);
-            let host = Box::new(ProcessHost { watchdog: watchdog.clone(), stale });
+            let host = Box::new(ProcessHost { watchdog: watchdog.clone() });
             let prepared = PreparedRun::new(&options, console);
             let ended = prepared.run(&mut ctrl_c, watchdog, start, host).await;
             print_hint(&options.store, &options.prune());
@@ -85,8 +84,6 @@ impl TestArguments {
 
 struct ProcessHost {
     watchdog: Watchdog,
-    /// Says that the program is older than its sources, if it is.
-    stale: Option<String>,
 }
 
 impl Host for ProcessHost {
@@ -95,6 +92,6 @@ impl Host for ProcessHost {
     }
 
     fn caveats(&self, results: &Results, _: &Store) -> Vec<String> {
-        spoiled::caveat(results, &self.watchdog).into_iter().chain(self.stale.clone()).collect()
+        spoiled::caveat(results, &self.watchdog).into_iter().collect()
     }
 }

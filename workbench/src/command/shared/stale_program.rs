@@ -1,4 +1,5 @@
-//! Notices a program that cargo has built from older sources. The workbench never builds the program of `--bin`.
+//! Rejects a program that cargo has built from older sources. The workbench never builds the program of `--bin`, and a
+//! verdict on old code would be taken for a verdict on the new code.
 //!
 //! Cargo lists a program's sources in a file beside it, in the notation of make. For `node`, that is `node.d`:
 //!
@@ -15,26 +16,32 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use runner::console::print_stderr;
 use workbench_make::shell::quoted;
-use world::text::wrap;
+use world::error::Error;
 
-/// A sentence that names a source which has changed since `program` was built, if there is one.
-pub fn describe(program: &Path) -> Option<String> {
-    let built = modified(program)?;
-    let rule = fs::read_to_string(program.canonicalize().ok()?.with_extension("d")).ok()?;
-    let source = sources(&rule).into_iter().find(|source| modified(source) > Some(built))?;
+/// Fails if a source has changed since `program` was built.
+pub fn reject(program: &Path) -> Result<(), Error> {
+    let Some(source) = changed_source(program) else { return Ok(()) };
     let (source, program) = (quoted(source.display()), quoted(program.display()));
-    Some(format!(
-        "{source} has changed since {program} was built, so this tests the old code. Rebuild it first."
-    ))
+    Err(Error::Usage(format!(
+        "{source} has changed since {program} was built, so a run would test the old code. Rebuild it first"
+    )))
 }
 
-/// Prints a warning if `program` is stale.
-pub fn warn(program: &Path) {
-    if let Some(warning) = describe(program) {
-        print_stderr(wrap("warning: ", "  ", &warning).trim_end());
+fn changed_source(program: &Path) -> Option<PathBuf> {
+    let built = modified(program)?;
+    let program = program.canonicalize().ok()?;
+    let rule = fs::read_to_string(program.with_extension("d")).ok()?;
+    // `node.d` may describe another file, such as `node.o`, or `node` beside `node.py`.
+    let target = rule.split_once(": ")?.0.replace("\\ ", " ");
+    if Path::new(&target).file_name() != program.file_name() {
+        return None;
     }
+    // No rebuild could catch up with a source whose time is in the future.
+    let now = SystemTime::now();
+    let has_changed =
+        |source: &PathBuf| modified(source).is_some_and(|time| built < time && time <= now);
+    sources(&rule).into_iter().find(has_changed)
 }
 
 /// The inputs listed in a dep-info file. The format is `PROGRAM: a.rs with\ space.rs`.
@@ -69,13 +76,18 @@ mod tests {
         let program = folder.path().join("node");
         let rule =
             format!("{}: {} {}\n", save("node", 20), save("main.rs", 10), save("my rpc.rs", 10));
-        assert_eq!(describe(&program), None);
+        assert!(reject(&program).is_ok());
 
         fs::write(folder.path().join("node.d"), rule).unwrap();
         save("unused.rs", 30);
-        assert_eq!(describe(&program), None);
+        assert!(reject(&program).is_ok());
 
         save("my rpc.rs", 30);
-        assert!(describe(&program).unwrap().contains("my rpc.rs' has changed"));
+        assert!(reject(&program).unwrap_err().to_string().contains("my rpc.rs' has changed"));
+        save("node.py", 20);
+        assert!(reject(&folder.path().join("node.py")).is_ok());
+
+        save("my rpc.rs", u32::MAX.into());
+        assert!(reject(&program).is_ok());
     }
 }

@@ -13,7 +13,6 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use world::error::Error;
-use world::text::wrap;
 
 use super::curriculum::RoundSetup;
 use super::failed_round::{FailedRound, FailurePart};
@@ -23,7 +22,6 @@ use super::subject::WatchSubject;
 use crate::assessment::{
     Assessor, ProgressListener, RuleTests, SweepEnd, SweepEvent, Swept, Tester, Unmet,
 };
-use crate::command::shared::stale_program;
 use crate::command::subprocess::stage_program::{from_seed, read_outcomes};
 use crate::options::jobs::Jobs;
 
@@ -81,12 +79,7 @@ impl<O: Observer> Round<'_, O> {
 
     /// Starts the description of a failure with the clues that don't come from a run.
     fn failed_round(&self, build: Option<&Build>) -> FailedRound {
-        let mut advice = self.setup.requirements.advice();
-        if let WatchSubject::Program(watched) = self.subject
-            && let Some(warning) = stale_program::describe(&watched.program.node.file)
-        {
-            advice += &wrap("warning: ", "  ", &warning);
-        }
+        let advice = self.setup.requirements.advice();
         let compiler_output = build.map(|build| build.warnings.clone()).unwrap_or_default();
         FailedRound { advice, compiler_output, ..FailedRound::default() }
     }

@@ -1,7 +1,7 @@
 //! The round of a program in any language. Its runs take real time, so a valid one is shown only after the sweep.
 
 use world::error::Error;
-use world::text::counted;
+use world::text::{counted, wrap};
 
 use super::Round;
 use super::explain::Explained;
@@ -20,8 +20,11 @@ impl<O: Observer> Round<'_, O> {
         if let Some(why) = watched.missing() {
             return Ok(RoundOutcome::broken("The program is missing.", why));
         }
+        if let Err(stale) = stale_program::reject(&watched.program.node.file) {
+            let why = wrap("", "", &format!("{stale}, and the sweep will start."));
+            return Ok(RoundOutcome::broken("The program is out of date.", why));
+        }
         watched.program.clean()?;
-        stale_program::warn(&watched.program.node.file);
 
         let Assessment { result, swept } = self.assessor().assess().await?;
         match result {
