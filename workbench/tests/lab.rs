@@ -1,6 +1,7 @@
 //! Tests the lab without its page: experiments, their scenarios, and the lab's replies.
 
 use broadcast_3b::Server;
+use common::{Handler, Node};
 use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
 use workbench::challenge::Challenge;
@@ -35,6 +36,65 @@ fn in_a_test(scenario: &str) -> Simulated {
     Stage::named("broadcast-3b").scenario::<Server>(scenario)
 }
 
+/// The run of a new experiment of this challenge.
+fn new_run<H: Handler>(challenge: &str, steps: Json) -> Json {
+    let blank = Experiment::blank(&Stage::named(challenge).flags.parse().unwrap());
+    let experiment = Experiment { steps: serde_json::from_value(steps).unwrap(), ..blank };
+    json!(LabRun::of(&Program::of::<H>(), &experiment).unwrap())
+}
+
+/// Our server for 3b, except that it panics when a client broadcasts 1.
+struct PanicsAtOne(Server);
+
+impl Handler for PanicsAtOne {
+    type Request = Json;
+    type Response = <Server as Handler>::Response;
+
+    fn init(node: Node) -> Self {
+        PanicsAtOne(Server::init(node))
+    }
+
+    async fn handle(&self, request: Json) -> common::Result<Self::Response> {
+        assert!(request["message"] != 1);
+        self.0.handle(serde_json::from_value(request).unwrap()).await
+    }
+}
+
+#[test]
+fn a_request_that_panics_breaks_the_guarantee_of_a_new_experiment() {
+    let steps = json!([broadcast(0.0, "n0"), broadcast(0.1, "n1")]);
+    assert_eq!(new_run::<Server>("broadcast-3b", steps.clone())["verdict"]["kind"], "valid");
+    assert_eq!(new_run::<PanicsAtOne>("broadcast-3b", steps)["verdict"]["kind"], "invalid");
+}
+
+/// Rejects every request.
+struct NeverServes;
+
+impl Handler for NeverServes {
+    type Request = Json;
+    type Response = Json;
+
+    fn init(_: Node) -> Self {
+        NeverServes
+    }
+
+    async fn handle(&self, request: Json) -> common::Result<Json> {
+        assert!(request["type"] == "topology");
+        Ok(json!({"type": "topology_ok"}))
+    }
+}
+
+#[test]
+fn a_new_experiment_does_not_pass_without_a_request_that_succeeds() {
+    let restart = ["kill", "start"].map(|verb| json!({"at": 0.002, "do": verb, "nodes": ["n0"]}));
+    for challenge in ["echo", "unique-ids", "broadcast-3c", "kafka-wal", "txn-6a", "paxos"] {
+        for steps in [json!([]), json!(restart)] {
+            let run = new_run::<NeverServes>(challenge, steps);
+            assert_ne!(run["verdict"]["kind"], "valid", "{}", run["scenario"]);
+        }
+    }
+}
+
 #[test]
 fn a_late_step_overrides_the_time_limit_only_while_it_is_ticked() {
     for (is_off, end) in [(false, 8.0), (true, 5.0)] {
@@ -60,6 +120,7 @@ fn each_step_is_a_line_of_the_scenario_and_cut_links_accumulate() {
 node-count = 3
 latency = 100
 excuse-outages = true
+must-serve = "cluster"
 
 steps = [
   { at = 0, node = "n0", op = "broadcast" },

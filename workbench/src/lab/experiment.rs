@@ -7,6 +7,7 @@ use world::checker::Targets;
 use world::error::Error;
 use world::names::NodeNames;
 use world::plan::scenario::{DEFAULT_SEED, Scenario, ScenarioFile, render};
+use world::record::serving::MustServe;
 use world::time::Time;
 
 use super::limits;
@@ -47,12 +48,17 @@ impl Experiment {
             options.nodes = NodeNames::numbered(nodes);
         }
         // Drop the performance targets, which only suit long runs. Allow requests to fail while their node is down.
-        let max_failures = options.targets.max_failures;
+        let mut max_failures = options.targets.max_failures;
+        if options.availability.is_none() && options.forbids_failures(options.must_serve()) {
+            max_failures.get_or_insert(0);
+        }
         options.targets = Targets { max_failures, excuse_outages: true, ..Targets::default() };
         options.remove_cost_limits();
-        // Remove the liveness and serving checks too, because they add faults and requests that the user didn't ask for.
+        // The liveness check would add faults, and probes of every node would bury the user's own requests. But a pass
+        // needs evidence, so the cluster is still probed if the user's requests haven't shown that it serves.
         options.remove_liveness_check();
-        options.checks.must_serve = None;
+        options.checks.must_serve.take_if(|who| *who == MustServe::EveryNode);
+        options = options.with_serving_probes();
         // The user chooses every operation, so there is no fraction of reads.
         options.workload_options.read_fraction = None;
         Experiment::of(&options, &Scenario::default())

@@ -76,6 +76,7 @@ fn smallest(program: &Program, experiment: &Experiment) -> Result<serde_json::Va
     let Case { options: small, seed, scenario } = shrunk.case;
     // Shrinking drops the checks that are unrelated to the failure. Restore them, because the user may edit the result.
     let Options { availability, targets, .. } = options;
-    let small = Options { seed: Some(seed), availability, targets, ..small };
+    let mut small = Options { seed: Some(seed), availability, targets, ..small };
+    small.checks.must_serve = options.checks.must_serve;
     Ok(json!({"experiment": Experiment::of(&small, &scenario), "nodes": small.nodes.count()}))
 }

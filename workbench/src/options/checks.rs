@@ -30,9 +30,16 @@ impl Options {
         })
     }
 
+    /// Whether `must_serve` allows no failed operation in a run without faults. In some workloads, an election or a
+    /// conflict can make a correct node reject a request.
+    pub(crate) fn forbids_failures(&self, must_serve: MustServe) -> bool {
+        must_serve == MustServe::EveryNode
+            && self.workload.built_in().is_some_and(|workload| !workload.may_elect_leader())
+    }
+
     /// Makes the default of `--must-serve` explicit, so that the run sends probes. A scenario sends only the requests
     /// that it lists, unless it sets the flag itself. With `--capacity`, probes would add to the load.
-    pub(super) fn with_serving_probes(mut self) -> Options {
+    pub(crate) fn with_serving_probes(mut self) -> Options {
         let may_probe = self.scenario.is_none() && self.network.capacity.is_none();
         if may_probe && self.must_serve() != MustServe::None {
             self.checks.must_serve = Some(self.must_serve());

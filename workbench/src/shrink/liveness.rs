@@ -15,7 +15,7 @@ use world::record::history::{History, Value};
 use world::record::liveness::probes;
 use world::record::membership::MembershipHistory;
 use world::record::outages::Verb;
-use world::record::serving::{MustServe, ServingRecord};
+use world::record::serving::ServingRecord;
 use world::record::serving_probes::without_probes;
 use world::record::steady_state::{DiskWrites, DowntimeWindow};
 use world::time::Time;
@@ -37,9 +37,8 @@ impl Case {
         let mut case = self.clone();
         // Without faults, `--must-serve every-node` implies this limit, which must remain.
         if failure == FailureKind::Found(Finding::FAILURES)
-            && self.options.workload.built_in().is_some_and(|workload| !workload.may_elect_leader())
             && history.measured::<ServingRecord>().is_some_and(|record| {
-                record.is_fault_free && record.must_serve == MustServe::EveryNode
+                record.is_fault_free && self.options.forbids_failures(record.must_serve)
             })
         {
             case.options.targets.max_failures = Some(0);
