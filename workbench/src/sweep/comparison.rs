@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::{Display, Write};
 
-use world::checker::{Finding, Verdict, at_points};
+use world::checker::{Finding, at_points};
 use world::compact::CollectCompact;
 use world::error::Error;
 use world::text::{counted, truncate, wrap};

@@ -148,8 +148,9 @@ fn the_example_in_the_folder_is_replayed() {
 fn failing_runs_that_are_not_listed_are_counted() {
     let mut sweep = StoredSweep::new();
     sweep.runs = (0..70).map(|seed| run(seed, json!("invalid"))).collect();
-    sweep.info["numbers"]["runs"] = json!(70);
-    sweep.info["numbers"]["valid"] = json!(0);
+    for (key, value) in [("runs", 70), ("valid", 0), ("invalid", 70), ("no-verdict", 0)] {
+        sweep.info["numbers"][key] = json!(value);
+    }
     let page = sweep.page();
     assert_eq!(count(&page, ".failing tbody tr"), 50);
     assert!(text(&page, "#failing .note").contains("And 20 more, in runs.jsonl"));

@@ -123,7 +123,7 @@ fn a_crash_is_shown_at_once_and_then_shrunk() {
 
 fn watch_waits_for_a_fix_if_the_program_is_missing_or_exits() {
     let watch = start("exits start", SHORT);
-    assert_contains(&watch.wait_for("broken")["text"], "err 40");
+    assert_contains(&watch.wait_for("invalid")["text"], "err 40");
     fs::remove_file(watch.folder.join("project/node")).expect("our file");
     wait_until("its absence", || {
         (watch.state()["headline"] == "No verdict: the program is missing.").then_some(())
@@ -141,7 +141,7 @@ fn files_among_the_arguments_and_watched_folders_start_a_round() {
         command
     }));
     for file in ["lib/peers.py", "data/peers.json", "helpers.sh"] {
-        let version = watch.wait_for("broken")["version"].clone();
+        let version = watch.wait_for("invalid")["version"].clone();
         fs::write(watch.folder.join("project").join(file), "").expect("a file");
         wait_until("another round", || (watch.state()["version"] != version).then_some(()));
     }

@@ -77,6 +77,17 @@ fn index(root: &Path) -> Vec<Vec<String>> {
 }
 
 #[test]
+fn a_crash_that_was_stored_without_a_verdict_is_a_failure() {
+    let store = store("f274e0d4");
+    let verdicts: Vec<String> = index(store.path()).into_iter().map(|row| row[0].clone()).collect();
+    let run = "✗ Failed n0 exited with status 1, 0.001 s into the run";
+    assert_eq!(verdicts, ["✗ Failed 2 of 2 runs failed", run]);
+
+    let sweep = page(&store.path().join("sweep/20270108T195949.751Z"));
+    assert!(text(&sweep, ".tiles").contains("Failed2 2 failed early"));
+}
+
+#[test]
 fn the_index_knows_runs_and_sweeps_of_the_first_version() {
     let store = store("b6e8ecf");
     let expected = [
