@@ -29,11 +29,13 @@ fn shrunk<H: Handler>(seed: u64) -> Shrunk {
 
 #[test]
 fn a_server_that_needs_a_majority_passes_and_one_that_needs_all_nodes_fails() {
+    let mut valid_runs = 0;
     for seed in 1..=10 {
         let results = run::<NeedsMajority>(CHURN, seed).results.clone();
         let tests_no_restart = results.verdict == Verdict::Unknown
             && results.findings().contains(&world::checker::Finding::UNTRIED_RESTARTS);
         assert!(results.verdict == Verdict::Valid || tests_no_restart, "seed {seed}");
+        valid_runs += usize::from(results.verdict == Verdict::Valid);
         let run = run::<NeedsAll>(CHURN, seed);
         assert_eq!(
             (run.results.verdict, findings(&run)[0]),
@@ -41,6 +43,7 @@ fn a_server_that_needs_a_majority_passes_and_one_that_needs_all_nodes_fails() {
             "seed {seed}"
         );
     }
+    assert!(valid_runs > 5, "only {valid_runs} runs are valid");
 }
 
 #[test]

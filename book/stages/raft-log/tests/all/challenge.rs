@@ -12,10 +12,15 @@ fn stage() -> Stage {
 fn the_first_seeds_of_a_sweep_are_valid() {
     let stage = stage();
     let flags = format!("{} --draw", stage.flags);
+    let mut valid_runs = 0;
     for seed in 1..=50 {
         let run = stage.simulate::<Server>(&flags, seed);
-        // A run is unknown if its kills happen to test no restart.
-        let is_valid = run.results.verdict == Verdict::Valid;
-        assert!(is_valid || run.results.had_nothing_to_judge(), "{run}");
+        if run.results.verdict == Verdict::Valid {
+            valid_runs += 1;
+        } else {
+            // A run is unknown if its kills happen to test no restart.
+            assert!(run.results.had_nothing_to_judge(), "{run}");
+        }
     }
+    assert!(valid_runs > 25, "only {valid_runs} runs are valid");
 }
