@@ -70,7 +70,7 @@ fn every_common_finding_has_a_subject() -> Result<(), Failed> {
     let known = SUBJECTS.iter().flat_map(|subject| match &subject.symptom {
         Symptom::Invalid(names) => names,
         Symptom::Warning(name) => std::slice::from_ref(name),
-        Symptom::NoVerdict(_) | Symptom::Abort(_) => &[],
+        Symptom::EndsRun(_) | Symptom::Abort(_) => &[],
     });
     require(names.map(str::to_owned).collect(), known.copied(), "subjects.rs")
 }

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use crate::correct_servers::check_not_failed;
 use crate::debug::check_debug;
 use crate::matrix::{Case, Command, Host, Variation};
 use crate::page::Page;
@@ -113,8 +114,7 @@ fn has_only_excused_failures(session: &Session) -> bool {
 fn run(session: &mut Session, seed: u64) -> Attempt {
     let seed = [("seed", seed.to_string())];
     let right = session.run(&session.line("run", "right", &seed))?;
-    let is_not_blamed = right.is_not_blamed(matches!(session.case.variation, Variation::Faults(_)));
-    session.check(NeverBlamesItsOwnActions, is_not_blamed, &right.output, "it isn't valid");
+    check_not_failed(session, &right.output, right.outcome.as_slice());
     let ran = session.run(&session.line("run", "wrong", &seed))?;
     let fails = ran.shows(session.case.subject.symptom);
     session.expect(CommandsAgree, fails, &ran.output, "it doesn't fail as the simulation does")?;
@@ -126,7 +126,7 @@ fn run(session: &mut Session, seed: u64) -> Attempt {
 
 /// The index, `check`, `report`, `diagram` and `trace` agree with the run that they read.
 fn reread(session: &mut Session, ran: &Ran, stored: &Stored, outcome: &Outcome) -> Attempt {
-    let class = outcome.verdict.as_deref().unwrap_or("none");
+    let class = outcome.class();
     let index = Stored(session.sandbox.path("store"));
     let rows = index.select("index.html", &format!("tbody tr:first-child.{class}"));
     session.check(CommandsAgree, rows.len() == 1, &ran.output, "the index has another verdict");
@@ -144,7 +144,7 @@ fn reread(session: &mut Session, ran: &Ran, stored: &Stored, outcome: &Outcome) 
         let output = session.run(command)?.output;
         session.check(CommandsAgree, output.text.starts_with(start), &output, "it shows nothing");
     }
-    if outcome.verdict.is_some() {
+    if !outcome.is("failed") {
         let check = session.run("workbench check store/latest")?.output;
         let is_same = check.status == ran.output.status
             && without_progress(&ran.output).contains(&without_progress(&check));
@@ -237,8 +237,7 @@ fn seeds_up_to(seed: u64) -> Vec<(&'static str, String)> {
 fn sweep(session: &mut Session, seed: u64, simulated: Option<Outcome>) -> Attempt {
     let right = session.run(&session.line("sweep", "right", &seeds_up_to(seed)))?;
     let outcomes = right.stored.map(|stored| stored.outcomes()).unwrap_or_default();
-    let passes = !outcomes.is_empty() && !outcomes.iter().any(Outcome::has_failed);
-    session.check(NeverBlamesItsOwnActions, passes, &right.output, "a correct server fails");
+    check_not_failed(session, &right.output, &outcomes);
 
     let Ran { output, stored, .. } =
         session.run(&session.line("sweep", "wrong", &seeds_up_to(seed)))?;
@@ -307,9 +306,12 @@ fn watch(session: &mut Session, seed: u64) -> Attempt {
     let output = session.interrupt(job)?;
 
     let passes = matches!(session.case.subject.symptom, Symptom::Warning(_));
-    // A few short runs may happen to test no restart, and then the sweep has no verdict.
-    let must_be_valid = passes && !output.says("no run tested a restart");
-    let agrees = state["kind"].is_string() && (state["kind"] == "valid") == must_be_valid;
+    let agrees = match state["kind"].as_str() {
+        Some("invalid") => !passes,
+        // A few short runs may show too little for a pass.
+        Some("valid" | "unknown") => passes,
+        _ => false,
+    };
     session.expect(CommandsAgree, agrees, &output, &format!("its page says {}", state["kind"]))?;
     session.check(NeverBlamesItsOwnActions, is_settled, &output, "it starts again by itself");
     rules::check_symptom_is_named(session, &output);
@@ -338,7 +340,7 @@ fn check_lab(session: &mut Session, run: &serde_json::Value, output: &Output) {
         return session.check(CommandsAgree, says_why, output, &format!("the lab says {run}"));
     }
     let kind = &run["verdict"]["kind"];
-    session.check(CommandsAgree, kind != "valid", output, &format!("the lab says {kind}"));
+    session.check(CommandsAgree, kind == "invalid", output, &format!("the lab says {kind}"));
     // Other subjects use the unique-ids workload too, but their banner must not blame the IDs.
     let blames_ids = run["promise"].as_str().is_some_and(|banner| banner.contains("IDs are equal"));
     let has_duplicates = session.case.subject.symptom == Symptom::Invalid(&["duplicated-ids"]);

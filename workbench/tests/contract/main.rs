@@ -19,6 +19,7 @@
 //!
 //! The name of the symlink that starts this program selects its role (`sandbox.rs`).
 
+mod correct_servers;
 mod coverage;
 mod debug;
 mod exercise;
@@ -82,6 +83,7 @@ fn run_tests() -> ExitCode {
     let pairwise = sample::pairwise(&cases);
     let small = sample::small(&cases, &pairwise);
     let nightly = sample::nightly(&cases, sandbox::default_seed().parse().expect("a seed"));
+    let fixed_seeds = correct_servers::trials(&cases, &make_program);
     let mut cases: Vec<_> = cases.into_iter().enumerate().collect();
     // Real processes take longest, so they start first.
     cases.sort_by_key(|(_, case)| case.host == Host::Simulated);
@@ -96,23 +98,21 @@ fn run_tests() -> ExitCode {
         let trial = Trial::test(name, move || test(case, &make_program));
         is_listed.then(|| trial.with_ignored_flag(!is_sampled || case.is_skipped()))
     });
-    let trials = trials.chain(coverage::trials()).chain([race::trial()]).collect();
-    libtest_mimic::run(&arguments, trials).exit_code()
+    let trials =
+        trials.chain(fixed_seeds).chain(coverage::trials()).chain([race::trial()]).collect();
+    let status = libtest_mimic::run(&arguments, trials).exit_code();
+    if correct_servers::are_mostly_decided() { status } else { ExitCode::FAILURE }
 }
 
 fn test(case: Case, make_program: &Path) -> Result<(), Failed> {
     let mut seed = sandbox::default_seed().parse()?;
     let mut attempts = 1..=ATTEMPTS;
-    let session = loop {
+    loop {
         let mut session = Session::new(case, make_program);
         let is_conclusive = exercise::exercise(&mut session, &mut seed).is_ok();
-        if is_conclusive || attempts.next() == Some(ATTEMPTS) {
-            break session;
+        // The last violation is the one that made the attempt inconclusive. Timing doesn't excuse the others.
+        if is_conclusive || session.violations.len() > 1 || attempts.next() == Some(ATTEMPTS) {
+            return session.into_result();
         }
-    };
-    let Session { violations, sandbox, .. } = session;
-    match violations[..] {
-        [] => Ok(()),
-        _ => Err(format!("in {}\n{}", sandbox.keep().display(), violations.join("\n")).into()),
     }
 }

@@ -1,12 +1,12 @@
 //! Finds the commands that the workbench prints, types them, and checks that they do what their sentences say.
 
+use crate::correct_servers::check_not_failed;
 use crate::debug::check_debug;
 use crate::page::Page;
 use crate::rules::Rule::PrintedCommandsWork;
 use crate::sandbox::Output;
 use crate::session::{Attempt, Session};
 use crate::stored::{Outcome, Stored};
-use crate::subjects::Symptom;
 
 /// How a command line starts.
 const PROGRAMS: [&str; 4] = ["make ", "workbench ", "target/debug/workbench ", "cargo run "];
@@ -80,11 +80,8 @@ fn type_command(
         return Ok(());
     }
     if command.contains("MODULE=right") {
-        // Faults can leave a correct server's run without evidence. The comparison must then have said so.
-        let unknown = ran.outcome.as_ref().filter(|run| run.is("unknown"));
-        let agrees =
-            ran.is_valid() || unknown.is_some_and(|run| announces_unknown(report, run.seed));
-        return session.expect(PrintedCommandsWork, agrees, output, "it isn't valid");
+        check_not_failed(session, output, ran.outcome.as_slice());
+        return Ok(());
     }
     let fails =
         ran.outcome.as_ref().is_some_and(|outcome| !outcome.is("valid")) || ran.shows(symptom);
@@ -107,7 +104,7 @@ fn type_command(
 }
 
 fn has_same_root(one: &Outcome, other: &Outcome) -> bool {
-    one.verdict == other.verdict && one.findings.first() == other.findings.first()
+    one.outcome == other.outcome && one.findings.first() == other.findings.first()
 }
 
 /// Only checks that shrinking starts, and ends on Ctrl-C. Shrinking real processes takes minutes.
@@ -126,17 +123,8 @@ fn open_lab(session: &mut Session, command: &str) -> Attempt {
         Some(page.run(&experiment))
     });
     let output = session.interrupt(job)?;
-    let is_invalid = matches!(session.case.subject.symptom, Symptom::Invalid(_));
     let run = run.unwrap_or_default();
-    let fails = run["verdict"]["kind"] == if is_invalid { "invalid" } else { "none" };
+    let fails = run["verdict"]["kind"] == "invalid";
     let problem = format!("the lab doesn't show the failure, but {:.200}", run.to_string());
     session.expect(PrintedCommandsWork, fails, &output, &problem)
-}
-
-/// Whether a comparison says that the correct server's run with this seed is unknown.
-fn announces_unknown(comparison: &Output, seed: u64) -> bool {
-    let text = comparison.text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let Some((_, rest)) = text.split_once(&format!("seed {seed}: ")) else { return false };
-    // The verdicts are followed by the commands that reproduce them.
-    rest.split_once(" make ").is_some_and(|(verdicts, _)| verdicts.contains("right unknown"))
 }

@@ -71,11 +71,11 @@ pub fn check_any_output(session: &mut Session, output: &Output) {
 pub fn check_run(session: &mut Session, ran: &Ran) {
     let (output, subject) = (&ran.output, session.case.subject);
     let (Some(stored), Some(outcome)) = (&ran.stored, &ran.outcome) else { return };
-    let status = match outcome.verdict.as_deref() {
-        Some("valid") => 0,
-        Some("invalid") => 1,
-        Some(_) => 2,
-        None => 255,
+    let status = match outcome.outcome.as_str() {
+        "valid" => 0,
+        "invalid" => 1,
+        "unknown" => 2,
+        _ => 255,
     };
     session.check(CommandsAgree, output.status == Some(status), output, "the exit status differs");
     let has_scenario = !stored.text("scenario.toml").is_empty();
@@ -220,7 +220,7 @@ pub fn check_regression_test(session: &mut Session, report: &Output, scenario: &
 /// A summary counts the verdicts of its runs, and names their warnings.
 pub fn check_summary(session: &mut Session, output: &Output, outcomes: &[Outcome]) {
     let row = output.text.lines().rfind(|line| line.starts_with("Runs ")).unwrap_or_default();
-    for verdict in ["valid", "invalid", "unknown"] {
+    for verdict in ["valid", "invalid", "failed", "unknown"] {
         let count = outcomes.iter().filter(|outcome| outcome.is(verdict)).count();
         let is_counted = count == 0 || row.contains(&format!(" {count} {verdict}"));
         let problem = format!("the summary doesn't count {count} {verdict} runs");
@@ -233,7 +233,7 @@ pub fn check_summary(session: &mut Session, output: &Output, outcomes: &[Outcome
 pub fn check_symptom_is_named(session: &mut Session, output: &Output) {
     let is_named = match session.case.subject.symptom {
         Symptom::Warning(name) => output.says(name) || output.says(&name.replace('-', " ")),
-        Symptom::NoVerdict(words) | Symptom::Abort(words) => output.says(words),
+        Symptom::EndsRun(words) | Symptom::Abort(words) => output.says(words),
         Symptom::Invalid(_) => true,
     };
     session.check(CommandsAgree, is_named, output, "it omits what a single run reports");

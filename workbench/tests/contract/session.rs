@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use libtest_mimic::Failed;
 use workbench::Stage;
 
 use crate::matrix::{Case, Host, Variation};
@@ -34,25 +35,13 @@ impl Ran {
         let is_stored = self.outcome.as_ref().is_some_and(|outcome| outcome.shows(symptom));
         match symptom {
             Symptom::Invalid(_) | Symptom::Warning(_) => is_stored,
-            Symptom::NoVerdict(words) => is_stored && self.output.says(words),
+            Symptom::EndsRun(words) => is_stored && self.output.says(words),
             Symptom::Abort(words) => self.output.status != Some(0) && self.output.says(words),
         }
     }
 
     pub fn is_valid(&self) -> bool {
         self.output.status == Some(0) && self.outcome.as_ref().is_some_and(|run| run.is("valid"))
-    }
-
-    /// Whether the run is valid, or is unknown because its faults happened to leave no evidence: no kill tested a
-    /// restart, or added faults kept one kind of operation from ever succeeding.
-    pub fn is_not_blamed(&self, has_added_faults: bool) -> bool {
-        let is_gap =
-            |name: &String| name == "untried-restarts" || (has_added_faults && name == "never-ok");
-        let lacks_evidence = self
-            .outcome
-            .as_ref()
-            .is_some_and(|run| run.is("unknown") && run.findings.iter().any(is_gap));
-        self.is_valid() || lacks_evidence
     }
 }
 
@@ -66,6 +55,15 @@ impl Session {
     pub fn new(case: Case, make_program: &Path) -> Session {
         let sandbox = Sandbox::new(case.subject, &challenge(case), make_program);
         Session { case, sandbox, violations: vec![] }
+    }
+
+    /// Fails if a rule was violated, and then keeps the sandbox.
+    pub fn into_result(self) -> Result<(), Failed> {
+        let Session { violations, sandbox, .. } = self;
+        match violations[..] {
+            [] => Ok(()),
+            _ => Err(format!("in {}\n{}", sandbox.keep().display(), violations.join("\n")).into()),
+        }
     }
 
     pub fn is_simulated(&self) -> bool {

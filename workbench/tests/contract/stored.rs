@@ -14,18 +14,27 @@ use crate::subjects::Symptom;
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Outcome {
     pub seed: u64,
-    /// `valid`, `invalid` or `unknown`; none if the run didn't finish.
-    pub verdict: Option<String>,
+    /// `valid`, `invalid`, `failed`, `unknown` or `no-verdict`.
+    pub outcome: String,
     pub findings: Vec<String>,
 }
 
 impl Outcome {
-    pub fn is(&self, verdict: &str) -> bool {
-        self.verdict.as_deref() == Some(verdict)
+    pub fn is(&self, outcome: &str) -> bool {
+        self.outcome == outcome
     }
 
     pub fn has_failed(&self) -> bool {
-        self.is("invalid") || self.verdict.is_none()
+        self.is("invalid") || self.is("failed")
+    }
+
+    /// The class of the run's sign on a page.
+    pub fn class(&self) -> &str {
+        match self.outcome.as_str() {
+            "failed" => "invalid",
+            "no-verdict" => "none",
+            other => other,
+        }
     }
 
     /// The position of the symptom among the findings, if the run has it.
@@ -36,7 +45,7 @@ impl Outcome {
         match symptom {
             Symptom::Invalid(names) => position(names).filter(|_| self.is("invalid")),
             Symptom::Warning(name) => position(&[name]).filter(|_| self.is("valid")),
-            Symptom::NoVerdict(_) | Symptom::Abort(_) => self.verdict.is_none().then_some(0),
+            Symptom::EndsRun(_) | Symptom::Abort(_) => self.is("failed").then_some(0),
         }
     }
 
@@ -70,7 +79,7 @@ impl Stored {
         let run = self.json("run.json");
         Some(Outcome {
             seed: run["seed"].as_u64()?,
-            verdict: run["outcome"].as_str().map(str::to_owned),
+            outcome: run["outcome"].as_str()?.to_owned(),
             findings: Vec::deserialize(&self.json("summary.json")["findings"]).unwrap_or_default(),
         })
     }

@@ -2,7 +2,7 @@
 
 use known_bad::tickets;
 
-use self::Symptom::{Abort, Invalid, NoVerdict, Warning};
+use self::Symptom::{Abort, EndsRun, Invalid, Warning};
 use crate::server::{Bug, CORRUPT_ELEMENT, LAST_WORDS};
 
 /// The environment variable that tells the servers their subject.
@@ -32,8 +32,8 @@ pub enum Symptom {
     Invalid(&'static [&'static str]),
     /// Valid, but with this finding.
     Warning(&'static str),
-    /// Without a verdict, and with these words in the error.
-    NoVerdict(&'static str),
+    /// The nodes end the run, and the error has these words.
+    EndsRun(&'static str),
     /// The node aborts with this message. In a simulation, that ends the workbench's process.
     Abort(&'static str),
 }
@@ -132,9 +132,9 @@ pub const SUBJECTS: &[Subject] = &[
     subject("rarely_served", "unique-ids", Bug::RejectsMost, Warning("rarely-served")).flags("--concurrency 10n --must-serve cluster"),
     subject("odd_reads", "broadcast", Bug::RepeatsValues, Warning("odd-reads")),
     // Runs that don't finish.
-    subject("init", "echo", Bug::PanicsInInit, NoVerdict(LAST_WORDS)),
-    subject("storm", "echo", Bug::Storms, NoVerdict("storm")),
-    subject("service", "echo", Bug::CallsAService, NoVerdict("called lin-tso")).flags("--no-services"),
+    subject("init", "echo", Bug::PanicsInInit, EndsRun(LAST_WORDS)),
+    subject("storm", "echo", Bug::Storms, EndsRun("storm")),
+    subject("service", "echo", Bug::CallsAService, EndsRun("called lin-tso")).flags("--no-services"),
     subject("exit", "echo", Bug::Exits, Abort(LAST_WORDS)),
     subject("overflow", "echo", Bug::OverflowsItsStack, Abort("overflowed its stack")),
     // The electives. Each wrong server is an earlier stage, which lacks the elective's technique.
