@@ -42,8 +42,11 @@ fn misplaced_goal(open_text: &str) -> Option<String> {
     Some(format!("move this paragraph above \"{GOAL}\": {first_line}"))
 }
 
-/// The checkpoints' names as the numbered list has them, such as `**A restart.**`.
-fn listed_checkpoints(open_text: &str) -> Vec<&str> {
-    let item = Regex::new(r"(?m)^\d+\. (\*\*[^*]+\.\*\*)").expect("a valid pattern");
-    item.captures_iter(open_text).filter_map(|item| Some(item.get(1)?.as_str())).collect()
+/// The checkpoints' names as their hints have them, such as `**A restart.**`. A chapter has a numbered list of its
+/// checkpoints, or says that its only one is `called **A restart**`.
+fn listed_checkpoints(open_text: &str) -> Vec<String> {
+    let name = Regex::new(r"(?m)^\d+\. \*\*([^*]+)\.\*\*|called \*\*([^*]+)\*\*");
+    let name = name.expect("a valid pattern");
+    let names = name.captures_iter(open_text).map(|found| found.extract());
+    names.map(|(_, [name])| format!("**{name}.**")).collect()
 }

@@ -166,6 +166,19 @@ fn every_checkpoint_needs_a_hint() {
 }
 
 #[test]
+fn a_sentence_can_name_the_only_checkpoint() {
+    let with = |hint: &str| {
+        with_page(&format!(
+            "# Page\n\n## Your turn\n\nIt is called **One**.\n\nYou're done when it passes.\n\n\
+             <details><summary>Hint: if you miss a checkpoint</summary>\n\n{hint}\n\n</details>\n"
+        ))
+        .with("workbench/checkpoints/page/1-one.toml", "")
+    };
+    with("- **One.** Save.").accepted();
+    with("- **Two.** Load.").fails_with(":3: add a hint that starts with **One.**");
+}
+
+#[test]
 fn an_exercise_that_edits_our_stage_says_how_to_undo_that_outside_its_solution() {
     let with = |task: &str| {
         with_page(&format!(

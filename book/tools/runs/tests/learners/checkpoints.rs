@@ -291,7 +291,10 @@ fn each_chapter_lists_its_checkpoints() {
         for (number, checkpoint) in (1..).zip(checkpoints(challenge)) {
             let chapter = Book::here().read(&format!("book/src/{challenge}.md")).unwrap();
             let item = format!("\n{number}. **{}.**", checkpoint.name);
-            assert!(chapter.to_lowercase().contains(&item), "{challenge} is missing {item}");
+            let sentence = format!("called **{}**", checkpoint.name);
+            let chapter = chapter.to_lowercase();
+            let is_named = chapter.contains(&item) || (number == 1 && chapter.contains(&sentence));
+            assert!(is_named, "{challenge} is missing {item}");
             assert!(checkpoint.description.ends_with('.'), "{checkpoint:?}");
         }
     }
