@@ -13,7 +13,7 @@ crate::tests![
     only_the_nodes_that_a_seed_chooses_are_started,
     runs_share_neither_a_working_directory_nor_temporary_files,
     nodes_never_share_a_working_directory,
-    an_argument_may_be_relative_to_the_temporary_folder_as_under_maelstrom,
+    a_file_in_the_temporary_folder_is_not_shared_with_the_nodes,
     a_program_that_needs_the_callers_folder_gets_a_hint_in_every_command,
     errors_after_the_workbench_closes_stdin_are_ignored,
     an_exception_in_a_surviving_process_is_quoted_without_colours,
@@ -211,16 +211,17 @@ fn nodes_never_share_a_working_directory() {
     }
 }
 
-fn an_argument_may_be_relative_to_the_temporary_folder_as_under_maelstrom() {
-    for script in ["node.sh", "./project/node.sh"] {
-        let launcher = Launcher::of_command("test", "good").without_program().flags("--bin sh");
-        let launcher = launcher.flags(script).flags(THREE_ECHO_NODES).with(|command, folder| {
-            fs::create_dir(folder.join("tmp/project")).expect("a folder");
-            fs::write(folder.join("tmp").join(script), ALONE_IN_FOLDER).expect("a file");
-            command.env("NODE", this_program())
-        });
-        launcher.run().ends(0, &[]);
-    }
+fn a_file_in_the_temporary_folder_is_not_shared_with_the_nodes() {
+    let script = r#"[ ! -e "$0" ] && echo new >"$0" && exec "$NODE""#;
+    let launcher = Launcher::of_command("test", "good").without_program().flags(THREE_ECHO_NODES);
+    let launcher = launcher.flags("--bin sh").arguments(["-c", script, "values.txt"]);
+    let launcher = launcher.with(|command, folder| {
+        fs::write(folder.join("tmp/values.txt"), "old").expect("a file");
+        command.env("NODE", this_program())
+    });
+    let finished = launcher.run().ends(0, &[]);
+    let leftover = finished.store.with_file_name("tmp").join("values.txt");
+    assert_eq!(fs::read_to_string(leftover).expect("a file"), "old");
 }
 
 fn a_program_that_needs_the_callers_folder_gets_a_hint_in_every_command() {

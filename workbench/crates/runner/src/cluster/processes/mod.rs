@@ -178,7 +178,6 @@ impl Processes {
     fn spawn(&mut self, node: usize) -> Result<NodeProcess, Error> {
         let (program, name, disk) = (self.program.find()?, &self.names[node], self.disk(node));
         fs::create_dir_all(&disk).map_err(Error::path("create", &disk))?;
-        working_directory::link_temporary_files(&self.program, &disk);
         let log = self.open_log(node)?;
         let failed = |source| Error::System {
             doing: format!("start {name}: run {}", program.in_words(&source)),

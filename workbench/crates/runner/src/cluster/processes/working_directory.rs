@@ -1,27 +1,12 @@
 //! Helps a program whose arguments are relative paths. Each node runs in a new folder, so that nodes can't share data
 //! through a file with a fixed name.
 
-use std::os::unix::fs::symlink;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use workbench_make::shell::quoted;
 
 use super::program::NodeCommand;
-
-/// Under Maelstrom, nodes run in the system's temporary folder, so an argument may name a file there by its relative
-/// path. This makes such a path work in `folder` too.
-pub fn link_temporary_files(program: &NodeCommand, folder: &Path) {
-    let Ok(temporary) = std::path::absolute(env::temp_dir()) else { return };
-    for file in relative_paths(program).filter(|path| temporary.join(path).is_file()) {
-        if let Some(Component::Normal(name)) =
-            file.components().find(|part| *part != Component::CurDir)
-        {
-            // The link exists if the node has restarted. After any other error, the program reports a missing file.
-            let _ = symlink(temporary.join(name), folder.join(name));
-        }
-    }
-}
 
 /// Possible paths in the arguments, as in `node.py`, `--config=node.toml` or the class path `node.jar:json.jar`.
 fn relative_paths(program: &NodeCommand) -> impl Iterator<Item = &Path> {
