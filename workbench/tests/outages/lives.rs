@@ -136,7 +136,7 @@ fn a_task_that_escapes_a_pause_prevents_a_verdict() {
 }
 
 #[test]
-fn a_restarted_node_misses_messages_and_may_get_requests_before_init() {
+fn a_node_misses_messages_while_it_is_down_and_rejects_requests_while_it_starts() {
     let scenario = "workload = 'broadcast'\nnode-count = 1\nsteps = [
         { at = 1, kill = 'n0' }, { at = 1, node = 'n0', op = 'broadcast' },
         { at = 2, start = 'n0' }, { at = 2, node = 'n0', op = 'broadcast' }]";

@@ -14,10 +14,7 @@ crate::tests![
     silence_after_a_restart_is_attributed_to_the_topology_unless_the_node_sends,
     a_slow_reply_to_init_after_a_restart_is_reported,
     a_missing_reply_to_init_after_a_restart_is_reported,
-    invalid_output_after_a_request_before_init_is_explained,
-    a_failed_request_before_init_is_explained,
-    a_request_before_init_that_succeeds_needs_no_explanation,
-    a_request_that_fails_after_init_or_times_out_is_not_attributed_to_init,
+    init_is_the_first_message_after_a_restart,
     a_restart_waits_for_the_children_of_the_killed_process,
 ];
 
@@ -48,8 +45,8 @@ fn a_restart_waits_for_the_children_of_the_killed_process() {
 const GENERATE_OK: &str = r#"reply '"type":"generate_ok","id":'$$"#;
 
 /// Sends a request, and then a second one at the moment of a restart. The node runs
-/// `on_early_request` for the second request, and `before_init_ok` for its second `init`.
-fn restart(on_early_request: &str, before_init_ok: &str, time_limit: f64) -> Finished {
+/// `on_request` for the second request, and `before_init_ok` for its second `init`.
+fn restart(on_request: &str, before_init_ok: &str, time_limit: f64) -> Finished {
     let scenario = format!(
         "workload = 'unique-ids'\nnode-count = 1\nconcurrency = 2\ntime-limit = {time_limit}\nsteps = [
         {{ at = 0, worker = 0, op = 'generate' }}, {{ at = 1, kill = 'n0' }}, {{ at = 1.1, start = 'n0' }},
@@ -60,42 +57,16 @@ fn restart(on_early_request: &str, before_init_ok: &str, time_limit: f64) -> Fin
             0*init*) reply '"type":"init_ok"';;
             0*) {GENERATE_OK};;
             *init*) {before_init_ok}; reply '"type":"init_ok"';;
-            *) {on_early_request};;
+            *) {on_request};;
         esac; done"#
     );
     Launcher::of_scripted_scenario(&script, &scenario).run()
 }
 
-const RULE: &str = "A restarted node can receive other messages before init";
-
-fn invalid_output_after_a_request_before_init_is_explained() {
-    let finished = restart(&format!(r#"echo '{{"src":null}}'; {GENERATE_OK}"#), ":", 1.5);
-    let finished = finished
-        .fails(1, &["n0 was restarted at 1.100 s, and received a message before init.", RULE]);
-    let summary = finished.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(
-        summary.contains("(after a restart, the node received a message before init)"),
-        "{summary}"
-    );
-}
-
-fn a_failed_request_before_init_is_explained() {
-    let words = ["n0 was restarted at 1.100 s, and received a request before init.", RULE];
-    restart(r#"reply '"type":"error","code":11'"#, ":", 1.5).fails(0, &words);
-}
-
-fn a_request_before_init_that_succeeds_needs_no_explanation() {
-    let finished = restart(GENERATE_OK, ":", 1.5).ends(0, &[]);
-    assert!(!finished.stderr.contains("before init"), "{}", finished.stderr);
-}
-
-fn a_request_that_fails_after_init_or_times_out_is_not_attributed_to_init() {
-    let fail_later =
-        r#"reply '"type":"init_ok"'; line=$queued; reply '"type":"error","code":11'; continue"#;
-    for on_init in [fail_later, ":"] {
-        let finished = restart("queued=$line", on_init, 1.5).ends(0, &["not ok"]);
-        assert!(!finished.stderr.contains(RULE), "{}", finished.stderr);
-    }
+fn init_is_the_first_message_after_a_restart() {
+    let on_request = format!(r#"[ -n "$is_ready" ] || exit 1; {GENERATE_OK}"#);
+    let finished = restart(&on_request, "is_ready=yes", 1.5).ends(0, &[]);
+    assert!(!finished.stdout.contains("not ok"), "{}", finished.stdout);
 }
 
 fn a_slow_reply_to_init_after_a_restart_is_reported() {

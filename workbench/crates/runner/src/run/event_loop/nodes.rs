@@ -121,13 +121,7 @@ impl EventLoop<'_> {
     }
 
     /// Records a line that is not a valid message. Each node's first such line is also printed to the console.
-    pub(super) fn record_invalid_line(&mut self, node: usize, mut reason: String, line: String) {
-        // An early message doesn't explain the invalid output of a node that has printed some before.
-        let is_first = self.invalid_output.first(Endpoint::Node(node)).is_none();
-        let restarted = self.reacts_to_early_message_since(node).filter(|_| is_first);
-        if restarted.is_some() {
-            reason += " (after a restart, the node received a message before init)";
-        }
+    pub(super) fn record_invalid_line(&mut self, node: usize, reason: String, line: String) {
         self.nodes[node].invalid_line.get_or_insert_with(|| format!("({reason}):\n  {line}"));
         let name = &self.settings.nodes[node];
         let mut warning = format!("{name} printed a line that is not a valid message: {reason}");
@@ -136,9 +130,6 @@ impl EventLoop<'_> {
         }
         if self.invalid_output.add(Endpoint::Node(node), self.moment, reason, line) {
             self.console.line(&warning);
-        }
-        if let Some(restarted) = restarted {
-            self.note_early_message(node, restarted, "received a message before init");
         }
     }
 

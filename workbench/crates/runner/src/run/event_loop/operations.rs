@@ -19,8 +19,6 @@ pub(super) struct OpenOperation {
     node: usize,
     id: OperationId,
     request: Request,
-    /// When the node restarted. Set only if the node was still waiting for `init` when we sent the latest request.
-    before_init: Option<Time>,
 }
 
 impl EventLoop<'_> {
@@ -87,7 +85,7 @@ impl EventLoop<'_> {
         let argument = request.value.clone().map_or(Value::None, Value::Json);
         let id = self.history.invoke(now, process, node, request.f, argument, is_final);
 
-        self.take_step(OpenOperation { worker, node, id, request, before_init: None }, first_step);
+        self.take_step(OpenOperation { worker, node, id, request }, first_step);
     }
 
     pub(super) fn take_reply(&mut self, operation: OpenOperation, reply: Fields, written: &str) {
@@ -123,7 +121,6 @@ impl EventLoop<'_> {
             timeout = route.timeout;
             self.clients.redirect(connection, route.node);
         }
-        operation.before_init = self.awaits_init_since(operation.node);
         self.request(connection, body, PendingRequest::Operation(operation), Some(timeout));
     }
 
@@ -149,7 +146,6 @@ impl EventLoop<'_> {
                 self.release_worker(operation.worker, Kind::Info, now);
             }
             Err((kind, failure)) => {
-                self.note_failure_before_init(&operation, &failure);
                 match kind {
                     Kind::Fail => self.status.fail += 1,
                     _ => self.status.info += 1,
@@ -169,19 +165,6 @@ impl EventLoop<'_> {
         } else {
             let attempt = Scheduled::Attempt(Box::new((operation, body)));
             self.queue.add(self.moment + backoff, attempt);
-        }
-    }
-
-    /// Adds a note if a restarted node failed the operation because it was still waiting for `init`.
-    fn note_failure_before_init(&mut self, operation: &OpenOperation, failure: &Failure) {
-        // A timeout, or a failure after the node has answered `init`, can have many other causes.
-        if let Some(restarted) = operation.before_init
-            && *failure != Failure::Timeout
-            && self.is_restarting(operation.node)
-        {
-            let what =
-                "received a request before init. It failed that request before it answered init";
-            self.note_early_message(operation.node, restarted, what);
         }
     }
 

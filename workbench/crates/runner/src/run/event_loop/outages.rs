@@ -14,12 +14,8 @@ use world::record::outages::{OutageKind, Verb};
 use world::time::Time;
 
 use super::phases::SET_UP_LIMIT;
-use super::restart_notes::Restart;
 use super::{EventLoop, Scheduled};
 use crate::cluster::Backlogged;
-
-/// The delay between a restart and `init`. As under Maelstrom, other messages can arrive first.
-const INIT_DELAY: Duration = Duration::from_millis(10);
 
 /// How many buffered messages a resumed node gets per millisecond. If a long pause's messages were all delivered at
 /// once, the workbench might wrongly report a message storm, or a node that has stopped reading.
@@ -43,8 +39,8 @@ pub(super) struct NodeState {
     pub invalid_line: Option<String>,
     /// When the node was last resumed.
     pub resumed: Option<Instant>,
-    /// The node's latest restart. Tracked only for real processes.
-    pub restart: Option<Restart>,
+    /// When the node was last restarted. Tracked only for real processes.
+    pub restarted: Option<Time>,
     /// Whether the node has sent a message to a peer since it last started.
     pub has_contacted_peer: bool,
     /// Messages that arrived during a pause, and have not been delivered yet.
@@ -95,8 +91,7 @@ impl EventLoop<'_> {
         for &node in &nodes {
             match (verb, self.nodes[node].outage) {
                 (Verb::Kill, None | Some(OutageKind::Paused)) => self.forget(node),
-                (Verb::Start, Some(OutageKind::Killed)) => self.schedule_init(node, time),
-                (Verb::Pause, None) => {}
+                (Verb::Start, Some(OutageKind::Killed)) | (Verb::Pause, None) => {}
                 (Verb::Resume, Some(OutageKind::Paused)) => {
                     self.nodes[node].resumed = Some(self.moment);
                     self.queue.add(self.moment, Scheduled::CatchUp(node));
@@ -108,9 +103,12 @@ impl EventLoop<'_> {
         }
         let damage = self.apply(verb, &hit);
         let damage = damage.into_iter().map(|damage| damage.map(str::to_owned));
-        let hit = self.names(&hit).into_iter().zip(damage).collect_compact();
+        let damage = self.names(&hit).into_iter().zip(damage).collect_compact();
         let targets = (nodes.len() != self.nodes.len()).then(|| self.names(&nodes));
-        self.history.record(time, InjectedFault::Nodes { verb, targets, hit });
+        self.history.record(time, InjectedFault::Nodes { verb, targets, hit: damage });
+        if verb == Verb::Start {
+            hit.into_iter().for_each(|node| self.schedule_init(node, time));
+        }
         self.show_outages();
     }
 
@@ -159,10 +157,15 @@ impl EventLoop<'_> {
     }
 
     fn schedule_init(&mut self, node: usize, time: Time) {
-        self.nodes[node].restart = self.cluster.is_in_real_time().then(|| Restart::at(time));
-        let due = self.moment + INIT_DELAY;
+        self.nodes[node].restarted = self.cluster.is_in_real_time().then_some(time);
+        let due = self.moment + self.cluster.start_up_time();
         self.nodes[node].init_due = Some(due);
-        self.queue.add(due, Scheduled::Init(node));
+        if due > self.moment {
+            self.queue.add(due, Scheduled::Init(node));
+        } else {
+            // In the queue, it would follow the messages that are already due.
+            self.init_again(node);
+        }
     }
 
     /// Sends `init` to a restarted node, unless it has been killed again.
@@ -191,7 +194,6 @@ impl EventLoop<'_> {
 
     /// Delivers a message to a node, or buffers it until the node has resumed and caught up.
     pub(super) fn deliver(&mut self, node: usize, envelope: Envelope) {
-        self.note_arrival(node);
         let NodeState { outage, waiting, .. } = &self.nodes[node];
         if outage.is_none() && waiting.is_empty() {
             return self.hand_over(node, envelope);
