@@ -1,11 +1,13 @@
 //! Tells the crates that a server's author has written from the other crates in this program.
 //!
-//! `Cargo.lock` lists packages, and a package may give its library any name. So a crate counts as local unless it is
-//! known to come from elsewhere.
+//! A crate is local if it belongs to a package that has no source in `Cargo.lock`. Any other crate is external: nothing lists
+//! the crates that come with Rust, or the library names of downloaded packages.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
+
+use super::renamed_libraries::renamed_libraries;
 
 /// The crates that test a server. No node uses their statics.
 const TOOLS: [&str; 8] = [
@@ -18,10 +20,6 @@ const TOOLS: [&str; 8] = [
     "book_rules",
     "known_bad",
 ];
-
-/// The crates that come with Rust, and may have statics.
-const STANDARD: [&str; 7] =
-    ["alloc", "core", "panic_unwind", "proc_macro", "std", "std_detect", "test"];
 
 /// How the names of two kinds of program start: a stage's simulation, of which `watch` runs a renamed copy, and the
 /// program that rustdoc generates.
@@ -41,9 +39,8 @@ pub enum Origin {
 /// What is known about the crates in this program.
 #[derive(Debug)]
 pub struct Crates {
-    /// The packages in `Cargo.lock` that have no source, and the packages that have one, named like crates.
+    /// The names of the local packages' crates.
     local: BTreeSet<String>,
-    downloaded: BTreeSet<String>,
     /// The crate that has the `main` function.
     program: String,
 }
@@ -54,28 +51,23 @@ impl Crates {
         let program = env::current_exe().ok();
         let manifest = env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
         let starts = [manifest, program.clone(), env::current_dir().ok()];
-        let folders = starts.iter().flatten().flat_map(|start| start.ancestors());
-        let locks = folders.filter_map(|folder| fs::read_to_string(folder.join("Cargo.lock")).ok());
+        let mut folders = starts.iter().flatten().flat_map(|start| start.ancestors());
         let program = program.unwrap_or_default();
-        locks
-            .filter(|lock| lock.contains(env!("CARGO_PKG_NAME")))
-            .map(|lock| Crates::new(&lock, &program))
-            .next()
+        folders.find_map(|workspace| {
+            let lock = fs::read_to_string(workspace.join("Cargo.lock")).ok()?;
+            lock.contains(env!("CARGO_PKG_NAME")).then(|| Crates::new(workspace, &lock, &program))
+        })
     }
 
-    pub(super) fn new(lock: &str, program: &Path) -> Crates {
-        let (mut local, mut downloaded) = (BTreeSet::new(), BTreeSet::new());
+    /// The crates of a `program` that was built in the folder `workspace`, whose `Cargo.lock` has the text `lock`.
+    pub(super) fn new(workspace: &Path, lock: &str, program: &Path) -> Crates {
+        let mut local = renamed_libraries(workspace);
         // Every simulation starts with this search, and an unoptimised TOML parser would take longer than many runs.
-        for entry in lock.split("[[package]]") {
+        for entry in lock.split("[[package]]").filter(|entry| !entry.contains("\nsource = ")) {
             // An entry's first string is its name.
-            let name = entry.split('"').nth(1).map(|name| name.replace('-', "_"));
-            if entry.contains("\nsource = ") {
-                downloaded.extend(name);
-            } else {
-                local.extend(name);
-            }
+            local.extend(entry.split('"').nth(1).map(|name| name.replace('-', "_")));
         }
-        Crates { local, downloaded, program: crate_of(program) }
+        Crates { local, program: crate_of(program) }
     }
 
     /// Where the crate with this name comes from.
@@ -88,10 +80,8 @@ impl Crates {
             Origin::Local
         } else if is_program {
             Origin::Harness
-        } else if STANDARD.contains(&name) || self.downloaded.contains(name) {
-            Origin::External
         } else {
-            Origin::Local
+            Origin::External
         }
     }
 }

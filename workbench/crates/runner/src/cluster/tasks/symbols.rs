@@ -107,7 +107,9 @@ mod tests {
     fn a_static_is_found_in_any_local_library_whatever_its_name() {
         let lock = "[[package]]\nname = \"my-state\"\n\n[[package]]\nname = \"common\"\n\n\
                     [[package]]\nname = \"tokio-util\"\nsource = \"registry\"\n";
-        let crates = Crates::new(lock, "deps/my_test-0123456789abcdef".as_ref());
+        let workspace = tempfile::tempdir().unwrap();
+        std::fs::write(workspace.path().join("Cargo.toml"), "[lib]\nname = 'renamed'").unwrap();
+        let crates = Crates::new(workspace.path(), lock, "deps/my_test-0123456789abcdef".as_ref());
         let is_found = |path: &str| first_suspect(&[path.into()], "stage", Some(&crates)).is_some();
         for path in [
             "stage::SEEN",
@@ -120,7 +122,9 @@ mod tests {
         }
         for path in [
             "std::io::stdio::STDOUT",
+            "compiler_builtins::math::libm_math::arch::x86::detect::CACHE",
             "tokio_util::SEEN",
+            "library_of_a_downloaded_package::SEEN",
             "workbench_runner::SEEN",
             "common::runtime::SEEN",
             "simulate_stage::SEEN",
