@@ -8,7 +8,7 @@ use std::fmt::Display;
 use runner::cluster::tasks::Program;
 use runner::system::Use;
 use world::checker::Verdict;
-use world::error::{Error, Withheld, WithheldReason};
+use world::error::{Error, IncidentKind, Withheld, WithheldReason};
 use world::record::journal::Journal;
 use world::workload::Results;
 
@@ -18,6 +18,8 @@ use crate::options::Options;
 use crate::run::{check, proves_fault};
 
 const REAL_RUN: &str = "For a verdict on this server, use `make run`.";
+const ONCE_PER_PROCESS: &str = "If a library can be set up only once in a process, only the first simulated node can \
+                                do so. Ignore that error in your `init`.";
 
 /// Which valid runs of a server with a static are tested with a process for each node. That is slow.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -44,7 +46,7 @@ pub(crate) fn outcome(
         let what = "a task escaped its node's clock fault";
         Some(Withheld::new(WithheldReason::MissedClockFault, what, STRAY_TASK))
     } else if has_failed {
-        run.doubt_about_failure()?
+        run.doubt_about_failure(checked.as_ref().err())?
     } else if is_valid && isolation == Isolation::EveryRun {
         run.doubt_about_pass()?
     } else {
@@ -74,7 +76,8 @@ impl EndedSimulation<'_> {
         options.has_clock_faults() || options.clock_skew().is_some()
     }
 
-    fn doubt_about_failure(&self) -> Result<Option<Withheld>, Error> {
+    /// `error` has ended the run, if one has.
+    fn doubt_about_failure(&self, error: Option<&Error>) -> Result<Option<Withheld>, Error> {
         let program = self.program;
         if program.has_used(Use::Thread) {
             let what = "the run failed, but a thread may be the only cause";
@@ -91,7 +94,12 @@ impl EndedSimulation<'_> {
         let variable = if program.can_isolate() { program.own_static() } else { None };
         let statics = variable.map(advice_on);
         let process_id = program.has_used(Use::ProcessId).then(|| PROCESS_ID.to_owned());
-        let advice: Vec<String> = statics.into_iter().chain(process_id).collect();
+        let mut advice: Vec<String> = statics.into_iter().chain(process_id).collect();
+        // The statics of external libraries are unknown. Their usual effect is that only the first node can start.
+        let incident = error.and_then(Error::incident).map(|incident| incident.kind);
+        if program.can_isolate() && incident == Some(IncidentKind::FailedSetUp) {
+            advice.push(ONCE_PER_PROCESS.to_owned());
+        }
         if advice.is_empty() || self.was_isolated()? || self.fails_in_isolation() {
             return Ok(None);
         }

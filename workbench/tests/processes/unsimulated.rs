@@ -6,6 +6,7 @@
 use std::collections::HashSet;
 use std::hint::black_box;
 use std::process::ExitCode;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use std::{fmt, fs, io, thread};
 
@@ -18,6 +19,7 @@ use crate::simulated::{RUN_AS_SIMULATION, scenario_of, simulation};
 crate::tests![
     without_interception_an_invalid_verdict_mentions_the_real_clock,
     an_existing_file_that_a_node_renames_is_kept,
+    a_set_up_that_works_only_once_in_a_process_leaves_no_verdict,
     a_node_that_ends_the_process_is_explained_in_every_command,
     a_simulated_node_has_as_much_stack_as_a_real_one,
     a_node_that_hangs_while_it_holds_stderr_is_reported,
@@ -76,13 +78,19 @@ impl Handler for UsesSystem {
 
     fn init(node: Node) -> UsesSystem {
         let what = std::env::var(RUN_AS_SIMULATION).expect("a name").replace("uses:", "");
+        match what.as_str() {
+            "logger" => assert!(is_first_in_process(), "SetLoggerError(())"),
+            "global-hook" => assert!(is_first_in_process(), "a hook is already installed"),
+            "broken-init" => panic!("no luck"),
+            _ => {}
+        }
         UsesSystem { what, node, started: tokio::time::Instant::now() }
     }
 
     async fn handle(&self, request: Value) -> Result<Value> {
         let mut id = json!(0);
         match self.what.as_str() {
-            "std" => id = id_from_the_standard_library(),
+            "std" | "logger" | "global-hook" => id = id_from_the_standard_library(),
             "instant" => {
                 let start = Instant::now();
                 tokio::time::sleep(Duration::from_secs(1)).await;
@@ -142,6 +150,12 @@ impl Handler for UsesSystem {
         }
         Ok(json!({"type": "generate_ok", "id": id}))
     }
+}
+
+/// Imitates a library that can be set up only once in a process.
+fn is_first_in_process() -> bool {
+    static IS_SET_UP: AtomicBool = AtomicBool::new(false);
+    !IS_SET_UP.swap(true, Ordering::Relaxed)
 }
 
 /// Lets `create` make a file in a temporary folder, and then renames the folder to `snap`.
@@ -339,6 +353,19 @@ fn an_existing_file_that_a_node_renames_is_kept() {
         command
     });
     assert!(launcher.run().store.with_file_name("backup").exists());
+}
+
+fn a_set_up_that_works_only_once_in_a_process_leaves_no_verdict() {
+    for (what, advice) in [("logger", "Call try_init()"), ("global-hook", "set up only once")] {
+        for command in ["test", "sweep --seeds 2", "shrink"] {
+            let finished = using(what, &format!("{command} {IDS}")).run();
+            let output = output(&finished);
+            assert_eq!(finished.code, Some(255), "{output}");
+            assert!(output.contains(advice), "{output}");
+            assert!(!output.contains("The run failed") && !output.contains("Failed"), "{output}");
+        }
+    }
+    using("broken-init", &format!("test {IDS}")).run().fails(255, &["no luck", "The run failed"]);
 }
 
 fn a_node_that_ends_the_process_is_explained_in_every_command() {

@@ -172,9 +172,9 @@ impl Program {
         self.server.as_ref().is_some_and(|server| server.is_in_library())
     }
 
-    /// Whether this executable can run each node in a separate process.
+    /// Whether the nodes are servers, and this executable can run each in a separate process.
     pub fn can_isolate(&self) -> bool {
-        self.is_main
+        self.is_main && self.server.is_some()
     }
 
     /// Whether the server is known to fail even if each node has a separate process. `fails` repeats a failing run with

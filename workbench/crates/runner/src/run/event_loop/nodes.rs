@@ -2,16 +2,15 @@
 
 use common::excerpt;
 use world::endpoint::Endpoint;
-use world::error::{Error, Exit, FailureCause, Moment, NodeFailure};
-use world::text::wrap;
+use world::error::{Error, Exit, FailureCause, Moment, NodeFailure, Withheld, WithheldReason};
 
 use super::EventLoop;
 use crate::cluster::recent_lines::Pending;
 use crate::cluster::{Cluster, NodeEvent, log_line};
 use crate::console::Phase;
 
-const ONE_LOGGER: &str = "Simulated nodes share one process, which can have only one logger. Call try_init() instead \
-                          of init(), and ignore its error.";
+const ONE_LOGGER: &str = "Simulated nodes and runs share one process, which can have only one logger. Call try_init() \
+                          instead of init(), and ignore its error.";
 
 /// Whether a log line is the panic with which `log` or `tracing` rejects a second logger.
 fn is_second_logger(line: &str) -> bool {
@@ -150,8 +149,13 @@ impl EventLoop<'_> {
         }
         let recent_output = self.cluster.recent_output(node);
         let mut logged = recent_output.iter().flat_map(|(_, lines)| lines);
-        if self.cluster.shares_a_process() && logged.any(|line| is_second_logger(line)) {
-            details += &format!("\n\n{}", wrap("", "", ONE_LOGGER).trim_end());
+        if self.cluster.shares_a_process()
+            && let Some(panic) = logged.find(|line| is_second_logger(line))
+        {
+            let what = format!("{} could not install its logger", &self.settings.nodes[node]);
+            let withheld = Withheld::new(WithheldReason::SharedProcess, &what, ONE_LOGGER);
+            self.failure = Some(Withheld { details: format!("  {panic}"), ..withheld }.into());
+            return;
         }
         self.failure = Some(Error::Node(Box::new(NodeFailure {
             node: self.settings.nodes[node].to_owned(),
