@@ -107,7 +107,15 @@ impl Handler for UsesSystem {
             "late-clock" if self.started.elapsed() > Duration::from_secs(9) => {
                 id = tokio::spawn(async { id_from_the_standard_library() }).await.expect("a task");
             }
-            "late-clock" => id = json!(self.node.random_range(0..u32::MAX)),
+            "late-task" if self.started.elapsed() > Duration::from_secs(9) => {
+                let node = self.node.clone();
+                tokio::spawn(async move {
+                    tokio::time::sleep(Duration::from_secs(1)).await;
+                    node.send("n0", &json!({"type": "noise", "in_reply_to": 0}));
+                });
+                id = json!(self.node.random_range(0..u32::MAX));
+            }
+            "late-clock" | "late-task" => id = json!(self.node.random_range(0..u32::MAX)),
             "pid" => id = json!(std::process::id()),
             "stderr" => eprintln!("debugging"),
             "stray-stderr" => tokio::spawn(async { eprintln!("debugging") }).await.expect("a task"),

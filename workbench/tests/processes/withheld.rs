@@ -60,6 +60,11 @@ fn every_command_withholds_the_verdict(reason: WithheldReason) {
             let flags = "-w unique-ids --node-count 2 --time-limit 11 --clock-skew 100";
             in_simulations("uses:late-clock", flags, "a task escaped its node's clock fault");
         }
+        WithheldReason::MissedPause => {
+            let flags = "-w unique-ids --node-count 2 --time-limit 20 --rate 10 --nemesis pause \
+                         --nemesis-interval 0.5";
+            in_simulations("uses:late-task", flags, "sent a message while it was paused");
+        }
     }
 }
 
@@ -91,6 +96,9 @@ fn ask_the_lab(server: &str, flags: &str) -> Json {
     let mut steps = vec![];
     if flags.contains("clock-skew") {
         steps.push(json!({"at": 0, "do": "clock", "node": "n0", "offset": 1, "drift": 0}));
+    }
+    if flags.contains("nemesis pause") {
+        steps.push(json!({"at": 10.5, "do": "pause", "nodes": ["n0"], "until": 12}));
     }
     steps.extend(
         ["n0", "n1"].map(|node| json!({"at": 10, "do": "ask", "node": node, "op": "generate"})),

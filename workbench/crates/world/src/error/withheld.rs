@@ -32,17 +32,20 @@ pub enum WithheldReason {
     SharedProcess,
     /// A simulated node's task read a clock that its node's clock fault didn't reach.
     MissedClockFault,
+    /// A simulated node's task or thread acted while its node was paused.
+    MissedPause,
 }
 
 impl WithheldReason {
     /// Every reason.
-    pub const ALL: [WithheldReason; 6] = [
+    pub const ALL: [WithheldReason; 7] = [
         WithheldReason::Overload,
         WithheldReason::Unconfirmed,
         WithheldReason::Thread,
         WithheldReason::SharedFile,
         WithheldReason::SharedProcess,
         WithheldReason::MissedClockFault,
+        WithheldReason::MissedPause,
     ];
 
     /// The name under which a sweep stores the reason.
@@ -54,6 +57,7 @@ impl WithheldReason {
             WithheldReason::SharedFile => "shared-file",
             WithheldReason::SharedProcess => "shared-process",
             WithheldReason::MissedClockFault => "missed-clock-fault",
+            WithheldReason::MissedPause => "missed-pause",
         }
     }
 
@@ -66,6 +70,7 @@ impl WithheldReason {
             WithheldReason::SharedFile => "a file that the nodes share",
             WithheldReason::SharedProcess => "state that only simulated nodes share",
             WithheldReason::MissedClockFault => "a task that escaped a clock fault",
+            WithheldReason::MissedPause => "a task that escaped a pause",
         }
     }
 }
