@@ -30,9 +30,9 @@ pub(super) const PROCESS_ID: &str = "\
     change. Use node.id() with node.random_range or a counter on node.disk().";
 const OWN_PROCESS_ID: &str = "A node called std::process::id, so this seed gives a different run each time. Use \
                               node.random_range instead.";
-const STDERR: &str = "A task from tokio::spawn, or a server's Drop, wrote to stderr. In a run without kills, pauses or \
-                      clock faults, such code belongs to no node, so the text reaches no log: a single run prints it, \
-                      and a sweep discards it. Use node.spawn or node.log.";
+const STDERR: &str = "A task from tokio::spawn wrote to stderr. In a run without kills, pauses or clock faults, such a \
+                      task belongs to no node, so the text reaches no log: a single run prints it, and a sweep \
+                      discards it. Use node.spawn or node.log.";
 const STDOUT: &str = "A node printed to stdout, as println! does. A real node's stdout carries its messages, so \
                       Maelstrom stops at any other text. Use eprintln! or node.log, and read the lines in the run's \
                       report, or in its node-logs/ folder.";

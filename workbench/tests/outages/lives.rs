@@ -176,3 +176,41 @@ fn a_restarted_node_does_not_use_its_message_ids_again() {
     let ids = sent(&run, "gossip", "msg_id");
     assert_eq!((ids[0].1, ids[1].1), (1, 1_000_000_001));
 }
+
+/// Keeps a linked list whose `Drop` needs more stack than a node has. `ON_OWN_RUNTIME` puts it into a task from `tokio::spawn`.
+struct LongList<const ON_OWN_RUNTIME: bool>;
+
+struct Link(#[expect(dead_code, reason = "it is only dropped")] Option<Box<Link>>);
+
+impl<const ON_OWN_RUNTIME: bool> Handler for LongList<ON_OWN_RUNTIME> {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(node: Node) -> Self {
+        let list = (0..600_000).fold(Link(None), |rest, _| Link(Some(Box::new(rest))));
+        let owner = async move {
+            let _list = list;
+            std::future::pending::<()>().await;
+        };
+        if ON_OWN_RUNTIME {
+            tokio::spawn(owner);
+        } else {
+            node.spawn(owner);
+        }
+        LongList
+    }
+
+    async fn handle(&self, request: Value) -> Result<Value> {
+        Ok(json!({"type": "echo_ok", "echo": request["echo"]}))
+    }
+}
+
+#[test]
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs a second stack")]
+fn a_kill_can_drop_a_long_linked_list() {
+    let scenario = "workload = 'echo'\nnode-count = 1\nsteps = [
+        { at = 1, kill = 'n0' }, { at = 2, start = 'n0' }, { at = 3, node = 'n0', op = 'echo' }]";
+    for program in [Program::of::<LongList<false>>(), Program::of::<LongList<true>>()] {
+        assert_eq!(run(program, scenario).results.verdict, Verdict::Valid);
+    }
+}

@@ -15,6 +15,7 @@ mod command;
 mod convergence;
 mod delays;
 mod disks;
+mod destructors;
 mod elsewhere;
 mod ends;
 mod files;
@@ -95,6 +96,7 @@ fn main() -> ExitCode {
         signals::tests(),
         simulated::tests(),
         statics::tests(),
+        destructors::tests(),
         unsimulated::tests(),
         delays::tests(),
         watch::tests(),

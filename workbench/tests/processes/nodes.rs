@@ -53,6 +53,7 @@ pub fn simulate(name: &str) -> ExitCode {
         "counts-in-lin-kv" => workbench::simulate::<Counts>(),
         "static:tickets" => statics::simulate_tickets(),
         _ if name.starts_with("static:") => statics::simulate(),
+        _ if name.starts_with("drop:") => crate::destructors::simulate(),
         _ if name.starts_with("uses:") => crate::unsimulated::simulate(),
         _ => {
             eprintln!("there is no simulation of `{name}`");

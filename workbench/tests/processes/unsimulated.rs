@@ -182,7 +182,7 @@ fn replace_a_snapshot_with(file: &str) -> io::Result<()> {
 }
 
 /// Uses at least this much of the stack.
-fn fill_stack(kibibytes: usize) {
+pub fn fill_stack(kibibytes: usize) {
     let mut frame = [0_u8; 1024];
     black_box(&mut frame);
     if kibibytes > 1 {

@@ -98,7 +98,7 @@ fn ask_the_lab(server: &str, flags: &str) -> Json {
         steps.push(json!({"at": 0, "do": "clock", "node": "n0", "offset": 1, "drift": 0}));
     }
     if flags.contains("nemesis pause") {
-        steps.push(json!({"at": 10.5, "do": "pause", "nodes": ["n0"], "until": 12}));
+        steps.push(json!({"at": 10.5, "do": "pause", "nodes": ["n0"]}));
     }
     steps.extend(
         ["n0", "n1"].map(|node| json!({"at": 10, "do": "ask", "node": node, "op": "generate"})),

@@ -11,6 +11,8 @@ use std::io::Write;
 const KEPT_BYTES: usize = 1024;
 const BEFORE_SEED: &str = "The seed was ";
 const IN_TRIAL: &str = "This happened in a trial of the server, before the run.";
+const AFTER_DROP: &str = "\nNo verdict. A simulation drops a node after a kill and after the run, but a real\n\
+                          run doesn't depend on Drop. Change that Drop, or use `make run`.\n";
 
 /// The seed of the run that ended another process, according to that process's stderr.
 ///
@@ -64,19 +66,21 @@ impl DiscardedStderr {
 
     /// Prints the kept text, followed by a message that starts with "A simulated node {what}".
     pub fn print_with(&self, purpose: Purpose, what: Arguments) {
-        let mut buffer = [0; 200];
-        let mut rest = &mut buffer[..];
-        let _ = write!(
-            rest,
-            "\nA simulated node {what}, which ends every simulation.\n\nThe run failed. "
-        );
-        let _ = match purpose {
-            Purpose::Run(seed) => writeln!(rest, "{BEFORE_SEED}{seed}."),
-            Purpose::Trial => writeln!(rest, "{IN_TRIAL}"),
-        };
-        let unused = rest.len();
         self.print();
-        print_without_lock(&buffer[..buffer.len() - unused]);
+        print_short(format_args!(
+            "\nA simulated node {what}, which ends every simulation.\n\nThe run failed. "
+        ));
+        match purpose {
+            Purpose::Run(seed) => print_short(format_args!("{BEFORE_SEED}{seed}.\n")),
+            Purpose::Trial => print_short(format_args!("{IN_TRIAL}\n")),
+        }
+    }
+
+    /// Like [`Self::print_with`], but a destructor has ended the program. That proves no fault.
+    pub fn print_for_drop(&self, what: Arguments) {
+        self.print();
+        print_short(format_args!("\nA server's Drop {what}, which ends every simulation.\n"));
+        print_without_lock(AFTER_DROP.as_bytes());
     }
 
     /// Prints the kept text.
@@ -85,6 +89,15 @@ impl DiscardedStderr {
         print_without_lock(start.as_bytes());
         print_without_lock(&self.bytes[..self.length]);
     }
+}
+
+/// Prints a line or two without allocating.
+fn print_short(text: Arguments) {
+    let mut buffer = [0; 200];
+    let mut rest = &mut buffer[..];
+    let _ = rest.write_fmt(text);
+    let unused = rest.len();
+    print_without_lock(&buffer[..buffer.len() - unused]);
 }
 
 /// Writes to stderr in a way that is safe in a signal handler.
