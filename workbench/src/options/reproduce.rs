@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::{env, fmt};
 
+use runner::system::Reproduction;
 use workbench_make::shell::quoted;
 use workbench_make::{Goal, Invocation, Variable};
 
@@ -65,6 +66,12 @@ impl Options {
             (Some(make), Some(path)) => make.with(Variable::Scenario, path).to_string(),
             _ => command,
         }
+    }
+
+    /// The command that reproduces a run of a search over seeds.
+    pub(crate) fn reproduction(&self) -> Reproduction {
+        let command = self.reproduce(Reproduction::ANY_SEED);
+        Reproduction { command, first_seed: self.seeds(1).start }
     }
 
     /// This process's command line, changed to use `subcommand` and `seed`, and with the `switches` removed.

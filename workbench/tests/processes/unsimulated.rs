@@ -21,6 +21,7 @@ crate::tests![
     an_existing_file_that_a_node_renames_is_kept,
     a_set_up_that_works_only_once_in_a_process_leaves_no_verdict,
     a_node_that_ends_the_process_is_explained_in_every_command,
+    a_search_that_a_node_ends_prints_the_command_for_that_run,
     a_simulated_node_has_as_much_stack_as_a_real_one,
     a_node_that_hangs_while_it_holds_stderr_is_reported,
     every_command_says_where_to_debug_a_runaway,
@@ -400,6 +401,24 @@ fn a_node_that_ends_the_process_is_explained_in_every_command() {
         }
         let trial = output(&using(what, &format!("sweep {IDS} --faults kill")).run());
         assert!(trial.contains(cause) && !trial.contains("The seed was"), "{trial}");
+    }
+}
+
+fn a_search_that_a_node_ends_prints_the_command_for_that_run() {
+    if runner::system::skip_without_interception() {
+        return;
+    }
+    let in_trial = "sweep -w unique-ids --faults kill --seed 5";
+    for what in ["recursion", "exit"] {
+        for search in ["sweep -w echo --seeds 1 --seed 5", "shrink -w echo --seed 5", in_trial] {
+            let make = ["--reproduce-with", "make simulate MODULE=mine DRAW=yes"];
+            let stderr = using(what, search).with(|command, _| command.args(make)).run().stderr;
+            assert!(stderr.ends_with("\n  make simulate MODULE=mine DRAW=yes SEED=5\n"), "{stderr}");
+        }
+        let stderr = using(what, "sweep -w echo --seeds 8").run().stderr;
+        let seed = runner::system::fatal_seed(&stderr, 0).expect("a seed");
+        assert!(stderr.ends_with(&format!(" --draw --seed {seed}\n")), "{stderr}");
+        assert_eq!(stderr.matches("The seed was").count(), 1, "{stderr}");
     }
 }
 

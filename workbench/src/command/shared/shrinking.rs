@@ -8,6 +8,7 @@ use std::time::Duration;
 use common::Mutex;
 use runner::cluster::program::NodeCommand;
 use runner::cluster::tasks::Program;
+use runner::system::Reproduction;
 use tokio::time::Instant;
 use workbench_make::shell::quoted;
 use workbench_make::{Goal, Invocation, Variable};
@@ -76,7 +77,9 @@ impl<T: Send + 'static> Shrinking<T> {
     where
         T: From<SmallestSimulation>,
     {
-        let (program, options) = (program.clone(), options.clone());
+        // If a simpler version of the run ends the process, the run itself may not, so only shrinking reproduces that.
+        let reproduction = Reproduction { command: options.shrink_command(seed), first_seed: seed };
+        let (program, options) = (program.reproduced_by(reproduction), options.clone());
         Shrinking::start(seed, false, move |shared| {
             let (mut best, mut took, mut start) = (None, Duration::ZERO, Instant::now());
             let shrunk = shrink(effort, &program, &options, seed, |so_far| {

@@ -59,6 +59,7 @@ impl ShrinkArguments {
         let ShrinkArguments { options, .. } = self;
         options.check()?;
         options.check_sweep()?;
+        let program = &program.reproduced_by(options.reproduction());
         let mut interrupt = Interrupt::of_process()?;
         let stdout = OwnStdout::take()?;
         let seed = match options.seed {

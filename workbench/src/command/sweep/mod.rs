@@ -77,7 +77,8 @@ impl SweepArguments {
         let SweepArguments { seeds, limits, options, .. } = self;
         options.check()?;
         options.check_sweep()?;
-        sweep(&Nodes::Simulated(program.clone()), None, options, *seeds, limits, terminal)
+        let program = program.reproduced_by(options.reproduction());
+        sweep(&Nodes::Simulated(program), None, options, *seeds, limits, terminal)
     }
 }
 

@@ -7,6 +7,8 @@
 
 use std::fmt::Arguments;
 use std::io::Write;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 const KEPT_BYTES: usize = 1024;
 const BEFORE_SEED: &str = "The seed was ";
@@ -32,6 +34,34 @@ pub enum Purpose {
     Run(u64),
     /// A test of the server that happens before the run, such as the test in `virtual_time::state_leak`.
     Trial,
+}
+
+/// The command that reproduces a simulation. Its text is prepared in advance, because a signal handler can't format it.
+pub struct Reproduction {
+    /// The command, with [`Reproduction::ANY_SEED`] in place of the seed.
+    pub command: String,
+    /// The seed that stands in for a trial, as in [`fatal_seed`].
+    pub first_seed: u64,
+}
+
+impl Reproduction {
+    /// The placeholder for the seed.
+    pub const ANY_SEED: &str = "@seed@";
+
+    pub(super) fn print(&self, purpose: Purpose) {
+        let seed = match purpose {
+            Purpose::Run(seed) => seed,
+            Purpose::Trial => self.first_seed,
+        };
+        print_without_lock(b"\nTo reproduce it:\n  ");
+        for (index, part) in self.command.split(Reproduction::ANY_SEED).enumerate() {
+            if index > 0 {
+                print_short(format_args!("{seed}"));
+            }
+            print_without_lock(part.as_bytes());
+        }
+        print_without_lock(b"\n");
+    }
 }
 
 /// The last bytes of the nodes' stderr output, which was intercepted instead of printed.
@@ -88,6 +118,16 @@ impl DiscardedStderr {
         let start = if self.is_cut { "\nThe end of the nodes' stderr output:\n…" } else { "\n" };
         print_without_lock(start.as_bytes());
         print_without_lock(&self.bytes[..self.length]);
+    }
+}
+
+/// In a sweep, several threads can end the process at once. This lets only the first continue, so that their messages don't
+/// mix, and none is cut short.
+pub(super) fn wait_for_turn() {
+    static IS_ENDING: AtomicBool = AtomicBool::new(false);
+    if IS_ENDING.swap(true, Ordering::Relaxed) {
+        // The limit matters only if the first thread is stuck, or is this thread.
+        std::thread::sleep(Duration::from_secs(2));
     }
 }
 

@@ -17,7 +17,7 @@ use super::server_type::ServerType;
 use super::shared_static::Static;
 use super::{own_process, own_runtime};
 use crate::console::print_stderr;
-use crate::system::{self, PanicTrace, Use, Uses};
+use crate::system::{self, PanicTrace, Reproduction, Use, Uses};
 
 /// The code of a simulated node. It turns an inbox, an outbox and a seed into a future that runs the node.
 #[derive(Clone)]
@@ -40,6 +40,7 @@ pub struct Program {
     turns: Arc<AtomicU64>,
     pub(super) inspection: Inspection,
     pub(super) panic_trace: Option<PanicTrace>,
+    reproduction: Option<Arc<Reproduction>>,
 }
 
 impl Program {
@@ -86,6 +87,7 @@ impl Program {
             turns,
             inspection,
             panic_trace: None,
+            reproduction: None,
         }
     }
 
@@ -216,6 +218,11 @@ impl Program {
         Program { panic_trace: Some(trace.clone()), ..self.clone() }
     }
 
+    /// A copy that prints a command if a node ends the whole process, as a stack overflow does.
+    pub fn reproduced_by(&self, reproduction: Reproduction) -> Program {
+        Program { reproduction: Some(Arc::new(reproduction)), ..self.clone() }
+    }
+
     /// A copy that records state as `inspection` specifies.
     pub fn inspected(&self, inspection: Inspection) -> Program {
         Program { inspection, ..self.clone() }
@@ -227,7 +234,12 @@ impl Program {
         restarts: u32,
         seed: u64,
     ) -> Incarnation {
-        system::with(|system| system.uses.replace(self.uses.clone()));
+        system::with(|system| {
+            system.uses.replace(self.uses.clone());
+            if let Some(reproduction) = &self.reproduction {
+                system.reproduction.get_or_init(|| reproduction.clone());
+            }
+        });
         Incarnation::begin(wiring, restarts, |ports, host| {
             if self.has_processes {
                 let (deliver, inbox) = inbox::channel();
