@@ -15,6 +15,7 @@ crate::tests![
     a_slow_reply_to_init_after_a_restart_is_reported,
     a_missing_reply_to_init_after_a_restart_is_reported,
     init_is_the_first_message_after_a_restart,
+    a_run_without_a_verdict_counts_the_starts_that_a_kill_interrupted,
     a_restart_waits_for_the_children_of_the_killed_process,
 ];
 
@@ -67,6 +68,21 @@ fn init_is_the_first_message_after_a_restart() {
     let on_request = format!(r#"[ -n "$is_ready" ] || exit 1; {GENERATE_OK}"#);
     let finished = restart(&on_request, "is_ready=yes", 1.5).ends(0, &[]);
     assert!(!finished.stdout.contains("not ok"), "{}", finished.stdout);
+}
+
+fn a_run_without_a_verdict_counts_the_starts_that_a_kill_interrupted() {
+    // No request is planned, so there is no verdict.
+    let scenario = "workload = 'broadcast'\nnode-count = 1\ntime-limit = 1\nfinal-read = 1\nsteps = [
+        { at = 0.1, kill = 'n0' }, { at = 0.1, start = 'n0' }, { at = 0.3, kill = 'n0' }, { at = 0.3, start = 'n0' },
+        { at = 0.5, kill = 'n0' }, { at = 0.5, start = 'n0' }]";
+    let script = r#"while read -r line; do case $WORKBENCH_RESTARTS$line in
+        [12]*) ;;
+        *init*) reply '"type":"init_ok"';;
+        *topology*) reply '"type":"topology_ok"';;
+        *) reply '"type":"read_ok","messages":[]';;
+    esac; done"#;
+    let words = ["after 2 of 3 restarts, the node was killed again", "--nemesis-interval"];
+    Launcher::of_scripted_scenario(script, scenario).run().ends(2, &words);
 }
 
 fn a_slow_reply_to_init_after_a_restart_is_reported() {

@@ -29,6 +29,7 @@ mod restarts;
 mod sent_requests;
 pub mod serving;
 pub mod silence;
+mod slow_starts;
 pub mod unanswered;
 pub mod untested;
 pub mod write_free_reads;

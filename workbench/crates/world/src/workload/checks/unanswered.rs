@@ -7,6 +7,7 @@ use std::io::{self, BufRead, Seek};
 
 use super::failures;
 use super::silence::Silence;
+use super::slow_starts::SlowStarts;
 use crate::checker::unreachable::{FailedOperation, failed_operations};
 use crate::checker::{Finding, Verdict, targets};
 use crate::names::NodeNames;
@@ -53,6 +54,15 @@ impl FailureReasons {
                     reasons.add(Explained::new(request, note), is_root);
                 }
                 explained_finals = finals;
+            }
+        }
+
+        // A node that is killed while it starts answers nothing, so that can explain missing evidence, but no violation.
+        if results.verdict == Verdict::Unknown {
+            journal.rewind()?;
+            if let Some(starts) = SlowStarts::find(history, &mut *journal)? {
+                let is_root = reasons.root.is_none();
+                reasons.add(starts.into(), is_root);
             }
         }
 
