@@ -5,6 +5,9 @@
 
 CARGO ?= cargo
 
+# With -j, these name make's jobserver, which a recipe can't reach. Every call of cargo would warn about that.
+unexport MAKEFLAGS MFLAGS
+
 .PHONY: short_help help run simulate sweep shrink compare watch lab debug progress report diff new remove prune build \
 	test test-changed test-all test-rest test-browser lint book site book-serve bench bench-sweeps fuzz soak \
 	dist maelstrom clean no_variables

@@ -297,6 +297,16 @@ fn a_failed_build_or_verdict_is_reported_with_its_status() {
 }
 
 #[test]
+fn cargo_is_not_told_of_a_jobserver_that_it_cannot_reach() {
+    let folder = Folder::with_makefile();
+    let cargo = folder.read("bin/cargo") + "echo \"cargo got: $MAKEFLAGS$MFLAGS.\" >&2\n";
+    folder.program("bin/cargo", &cargo);
+    for command in ["make -j8 run MODULE=echo", "MAKEFLAGS=-j8 make run MODULE=echo", "make -j8 build"] {
+        assert_contains(&folder.shell(command).succeeds(), "cargo got: .");
+    }
+}
+
+#[test]
 fn a_clone_without_symbolic_links_gets_advice_that_restores_them() {
     let folder = Folder::with_makefile();
     let commit = "mkdir -p book/theme && ln -s ../../workbench book/theme/lab && \
