@@ -55,14 +55,13 @@ impl Manifest {
         self.0.remove("bench");
     }
 
-    /// Adds one of the workspace's dependencies to a table, unless it is there already. Returns whether it was added.
-    pub fn add_dependency(&mut self, table: &str, name: &str) -> bool {
+    /// Adds one of the workspace's dependencies to a table, unless it is there already.
+    pub fn add_dependency(&mut self, table: &str, name: &str) {
         let table = self.table(table).and_then(Item::as_table_like_mut);
-        let Some(table) = table.filter(|table| !table.contains_key(name)) else { return false };
+        let Some(table) = table.filter(|table| !table.contains_key(name)) else { return };
         let mut dependency = InlineTable::from_iter([("workspace", true)]);
         dependency.set_dotted(true);
         table.insert(name, value(dependency));
-        true
     }
 
     /// Sets the `flags` key in the stage's metadata. For example, the arguments `echo` and `--rate 5` give

@@ -35,7 +35,7 @@ pub fn move_on(
     }
 
     let had_rule_tests = has_rule_tests(root, &own);
-    add_rule_tests(root, &own, challenge)?;
+    add_rule_tests(workspace, &own, challenge)?;
 
     let mut note =
         format!("Edited {}: every command now tests {challenge}.", own.manifest().display());

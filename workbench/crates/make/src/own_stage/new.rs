@@ -7,7 +7,7 @@ use std::{fs, process};
 use super::manifest::Manifest;
 use super::modified;
 use super::name::{crate_name, rejection};
-use super::rule_tests::{RULE_TESTS, add_rule_tests, has_rule_tests};
+use super::rule_tests::{RULE_TESTS, add_rule_tests, has_rule_tests, rule_test_supplier};
 use super::source::{read, read_code, rename, write};
 use crate::course::{Course, StepStatus};
 use crate::error::{MakeError, reject};
@@ -238,10 +238,12 @@ impl NewStage<'_> {
             copy(stage, Path::new(WORKLOAD_FILE))?;
         }
         write(&target.join("Cargo.toml"), &self.manifest(workspace, &original, solution)?)?;
-        if has_rule_tests(root, &original) && has_rule_tests(root, &stages[0]) {
+        let has_rules = has_rule_tests(root, &stages[0])
+            || rule_test_supplier(workspace, self.challenge).is_some();
+        if has_rules && has_rule_tests(root, &original) {
             copy(&original, Path::new(RULE_TESTS))?;
         }
-        add_rule_tests(root, draft, self.challenge)
+        add_rule_tests(workspace, draft, self.challenge)
     }
 
     fn manifest(

@@ -8,7 +8,7 @@ use super::name::crate_name;
 use super::source::{read, rename, write};
 use crate::build::cargo;
 use crate::error::MakeError;
-use crate::workspace::StageCrate;
+use crate::workspace::{StageCrate, Workspace};
 
 pub(super) const RULE_TESTS: &str = "tests/rules.rs";
 
@@ -23,20 +23,28 @@ pub fn has_rule_tests(root: &Path, stage: &StageCrate) -> bool {
     root.join(&stage.folder).join(RULE_TESTS).is_file()
 }
 
-/// Gives a user's stage the rule tests of a challenge, if it has any, unless the stage has opted out.
+/// The tutorial's stage that has the rule tests of a challenge, if there are any. A user's stage may pass on a challenge
+/// as its own, but it may have deleted the tests.
+pub(super) fn rule_test_supplier(workspace: &Workspace, challenge: &str) -> Option<StageCrate> {
+    let own_stages = workspace.own_stages();
+    let mut lineage = workspace.lineage(challenge).into_iter();
+    let supplier = workspace.stage_crate(lineage.find(|name| !own_stages.contains(name))?);
+    has_rule_tests(workspace.root(), &supplier).then_some(supplier)
+}
+
+/// Gives a user's stage the rule tests of a challenge, if it has any. Deleting them opts out of only one challenge.
 pub(super) fn add_rule_tests(
-    root: &Path,
+    workspace: &Workspace,
     stage: &StageCrate,
     challenge: &str,
 ) -> Result<(), MakeError> {
-    let supplier = StageCrate::find(root, challenge);
-    if has_rule_tests(root, stage) || !has_rule_tests(root, &supplier) {
+    let root = workspace.root();
+    let Some(supplier) = rule_test_supplier(workspace, challenge) else { return Ok(()) };
+    if has_rule_tests(root, stage) {
         return Ok(());
     }
     let mut manifest = Manifest::read(&root.join(stage.manifest()))?;
-    if !manifest.add_dependency("dev-dependencies", LIBRARY) {
-        return Ok(());
-    }
+    manifest.add_dependency("dev-dependencies", LIBRARY);
     let tests = read(&root.join(&supplier.folder).join(RULE_TESTS))?;
     let tests = rename(&tests, &crate_name(&supplier.package), &crate_name(&stage.package));
     write(&root.join(&stage.folder).join(RULE_TESTS), &tests)?;

@@ -1,5 +1,6 @@
 //! The stages in `book/stages`, and readers' stages that have the same names.
 
+use workbench_make::own_stage::move_on;
 use workbench_make::workspace::{FlagsFor, set_challenge};
 
 use crate::folder::{Folder, assert_contains};
@@ -276,10 +277,22 @@ fn a_new_stage_gets_the_rule_tests_of_its_challenge_from_any_start() {
 }
 
 #[test]
-fn deleted_rule_tests_do_not_return_in_a_copy() {
+fn a_new_stage_gets_the_rule_tests_that_its_original_has_deleted() {
     let folder = with_rule_tests();
     folder.does("make new MODULE=mine CHALLENGE=better-counter");
     std::fs::remove_file(folder.path("mine/tests/rules.rs")).unwrap();
-    folder.does("make new MODULE=later FROM=mine CHALLENGE=better-counter");
-    assert!(!folder.path("later/tests/rules.rs").exists());
+    for (name, challenge) in [("named", " CHALLENGE=better-counter"), ("inherited", "")] {
+        let output = folder.does(&format!("make new MODULE={name} FROM=mine{challenge}"));
+        assert_contains(&output, "the chapter's rules");
+        assert_eq!(folder.read(&format!("{name}/tests/rules.rs")), format!("use {name}::Server;"));
+    }
+}
+
+#[test]
+fn rule_tests_return_after_a_challenge_that_has_none() {
+    let folder = with_rule_tests();
+    folder.does("make new MODULE=mine FROM=better-counter CHALLENGE=counter");
+    assert!(!folder.path("mine/tests/rules.rs").exists());
+    let note = move_on(&folder.workspace(), "mine", "better-counter", None).unwrap();
+    assert_contains(&note.unwrap(), "Added its rule tests");
 }
