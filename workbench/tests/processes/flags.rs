@@ -8,6 +8,7 @@ use crate::simulated::simulation;
 
 crate::tests![
     wrong_flags_are_rejected,
+    the_limit_on_faults_applies_to_every_flag_that_plans_them,
     a_flag_with_the_wrong_dash_is_not_passed_to_the_node,
     a_stray_word_meant_for_the_workbench_is_not_passed_to_the_node,
     the_error_for_an_unknown_flag_suggests_passing_it_after_two_dashes,
@@ -79,6 +80,15 @@ fn wrong_flags_are_rejected() {
     assert!(!finished.store.exists());
     let launcher = Launcher::of("good").flags("-w echo").without_program();
     launcher.run().fails(254, &["--bin <PROGRAM>"]);
+}
+
+fn the_limit_on_faults_applies_to_every_flag_that_plans_them() {
+    for faults in ["--nemesis kill", "--faults kill", "--faults pause,loss", "--faults partition", "--faults any"] {
+        let flags = "-w echo --rate 0 --time-limit 1000000 --nemesis-interval 0.001";
+        let options: workbench::options::Options = format!("{flags} {faults}").parse().expect("flags");
+        let error = options.check().expect_err(faults).to_string();
+        assert!(error.contains("plan 1000000000 faults"), "{faults}: {error}");
+    }
 }
 
 /// Web pages often turn `--` into a typographic dash, and people copy commands from them.
