@@ -24,6 +24,10 @@ pub fn usage_status(error: &clap::Error) -> u8 {
     }
     // Ignore errors in printing, so that a closed stdout or stderr doesn't change the exit status.
     let _ = error.print();
+    // Clap ends its own messages with a newline, but not the ones that it gets from us.
+    if error.use_stderr() && !error.to_string().ends_with('\n') {
+        print_stderr("");
+    }
     if error.use_stderr() { WRONG_ARGUMENTS } else { 0 }
 }
 

@@ -68,6 +68,7 @@ fn wrong_flags_are_rejected() {
     ] {
         let finished = Launcher::of("good").flags(flags).run().fails(254, &["error: ", words]);
         assert_eq!(finished.stdout, "", "{flags}");
+        assert!(finished.stderr.ends_with('\n'), "{flags}: {}", finished.stderr);
         assert!(!finished.store.exists(), "{flags}: nothing has run");
     }
     let launcher = Launcher::of("good").flags("-w echo --node-count 25 --concurrency 500n");
