@@ -74,7 +74,7 @@ impl ProcessAssessArguments {
         let program =
             ProcessProgram::new(NodeCommand { file: bin, arguments }, Terminal::detect())?;
         program.clean()?;
-        stale_program::warn(&program.node.file);
+        stale_program::reject(&program.node.file)?;
         challenge.assess(Assessed::Program(program.name()), &program)
     }
 }
@@ -128,7 +128,7 @@ impl ChallengeArguments {
 }
 
 fn exit_status(unmet: &Unmet) -> u8 {
-    match (unmet.proves_fault(), unmet.is_unfinished_run()) {
+    match (unmet.outcome().is_failed(), unmet.is_unfinished_run()) {
         (true, false) => Verdict::Invalid.exit_status(),
         (true, true) => UNFINISHED_RUN,
         (false, false) => Verdict::Unknown.exit_status(),

@@ -42,7 +42,7 @@ impl TestArguments {
     /// Runs the cluster `--test-count` times. Returns the exit status of the worst run.
     pub fn run(self) -> Result<u8, Error> {
         check_for_processes(&self.options)?;
-        stale_program::warn(&self.program.bin);
+        stale_program::reject(&self.program.bin)?;
         block_on(self.run_all(Terminal::detect()))
     }
 
@@ -53,6 +53,7 @@ impl TestArguments {
         let node = program.command();
         let first = options.seed_or_random();
         let mut series = RunSeries::default();
+        let mut is_interrupted = false;
         for seed in (0..test_count).map_while(|number| first.checked_add(number)) {
             options.seed = Some(seed);
             let console = Arc::new(Console::with_progress(terminal));
@@ -62,14 +63,14 @@ impl TestArguments {
                 Processes::start(&node, &options.nodes, folders, logs).map(Cluster::Processes)
             };
             let watchdog = Watchdog::default();
-            let stale = stale_program::describe(&node.file);
-            let host = Box::new(ProcessHost { watchdog: watchdog.clone(), stale });
+            let host = Box::new(ProcessHost { watchdog: watchdog.clone() });
             let prepared = PreparedRun::new(&options, console);
             let ended = prepared.run(&mut ctrl_c, watchdog, start, host).await;
             print_hint(&options.store, &options.prune());
             ended.suggest_shrinking(&options, seed);
-            series.add(seed, ended.status);
-            if ended.status == Error::Interrupted.exit_status() {
+            series.add(seed, ended.outcome, ended.status);
+            is_interrupted = ended.status == Error::Interrupted.exit_status();
+            if is_interrupted {
                 break;
             }
         }
@@ -77,14 +78,12 @@ impl TestArguments {
             // If stdout is closed, the exit status still reports the result.
             let _ = print(&format!("\n{series}\n"));
         }
-        Ok(series.worst())
+        Ok(if is_interrupted { Error::Interrupted.exit_status() } else { series.worst() })
     }
 }
 
 struct ProcessHost {
     watchdog: Watchdog,
-    /// Says that the program is older than its sources, if it is.
-    stale: Option<String>,
 }
 
 impl Host for ProcessHost {
@@ -93,6 +92,6 @@ impl Host for ProcessHost {
     }
 
     fn caveats(&self, results: &Results, _: &Store) -> Vec<String> {
-        spoiled::caveat(results, &self.watchdog).into_iter().chain(self.stale.clone()).collect()
+        spoiled::caveat(results, &self.watchdog).into_iter().collect()
     }
 }

@@ -22,6 +22,7 @@ use crate::simulated::RUN_AS_SIMULATION;
 
 crate::tests![
     every_save_is_built_and_swept_and_shown,
+    an_edited_scenario_survives_the_next_round,
     a_save_during_a_build_cancels_the_build,
     a_stage_that_meets_its_challenge_can_continue_to_the_next,
     enter_continues_to_the_next_challenge,
@@ -48,6 +49,7 @@ crate::tests![
     a_run_that_a_node_ends_says_why,
     flags_without_effect_on_watch_are_rejected,
     a_port_in_use_is_reported,
+    a_stage_is_watched_only_once_at_a_time,
 ];
 
 /// A fake cargo. The source `broken` fails to compile, and the source `slow` makes the build hang. Rule tests
@@ -62,7 +64,7 @@ case $* in *--quiet*) ;; *) echo '    Blocking waiting for file lock on build di
 source=$(cat my-stage/src/lib.rs)
 case $source in
     broken) echo 'error: my-stage/src/lib.rs is broken' >&2; exit 101;;
-    slow) sleep 100 & echo $! >>sleep.pids; wait;;
+    slow) trap 'echo $$ >>cleaned.pids; exit 1' TERM; sleep 100 & echo $! >>sleep.pids; wait;;
 esac
 [ -f warnings ] && cat warnings >&2
 echo $source >built
@@ -242,6 +244,34 @@ impl Watch {
         assert_eq!(finished.code, Some(0), "{}", finished.stderr);
         finished
     }
+}
+
+fn an_edited_scenario_survives_the_next_round() {
+    let watch = Watch::start("silent");
+    let read = |path: &str| fs::read_to_string(watch.folder.join(path)).unwrap_or_default();
+    let fail_again = || {
+        watch.save("broken");
+        watch.wait_for("broken");
+        watch.save("silent");
+        watch.wait_for("invalid")
+    };
+    watch.wait_for("invalid");
+    fail_again();
+    assert!(!watch.folder.join("my-stage/experiments").exists(), "nothing was edited");
+
+    let (kept, original) = ("target/watch/my-stage.toml", read("target/watch/my-stage.toml"));
+    let stored = watch.folder.join("target/watch/my-stage/latest/scenario.toml");
+    let stored = stored.canonicalize().expect("a stored run");
+    fs::write(&stored, "# mine").expect("a file");
+    for number in 1..=2 {
+        let edited = format!("{original}# edit {number}\n");
+        fs::write(watch.folder.join(kept), &edited).expect("a file");
+        let moved = format!("my-stage/experiments/edited-{number}.toml");
+        assert!(fail_again()["clues"].to_string().contains(&moved));
+        assert_eq!((read(&moved), read(kept)), (edited, original.clone()));
+    }
+    assert_eq!(fs::read_to_string(stored).expect("the edited run"), "# mine");
+    watch.end();
 }
 
 fn every_save_is_built_and_swept_and_shown() {
@@ -702,7 +732,7 @@ fn a_storm_is_reported_at_once() {
         })
     });
     let headline = state["headline"].as_str().expect("a headline");
-    assert!(headline.starts_with("Seed 1 ended early: a storm of messages: "), "{headline}");
+    assert!(headline.starts_with("Seed 1 failed: a storm of messages: "), "{headline}");
     let finished = watch.end();
     assert!(finished.stdout.contains("Some of the messages in flight"), "{}", finished.stdout);
 }
@@ -731,7 +761,7 @@ fn a_save_during_a_build_cancels_the_build() {
 
 fn a_simulation_that_does_not_finish_is_reported() {
     let watch = Watch::start("no-such-server");
-    let state = watch.wait_for("broken");
+    let state = watch.wait_for("none");
     assert_eq!(state["headline"], "No verdict: the simulation did not finish.");
     assert_eq!(state["text"], "there is no simulation of `no-such-server`\n");
     watch.save("forwards");
@@ -774,4 +804,12 @@ fn a_port_in_use_is_reported() {
     let launcher = in_workspace("forwards", &format!("{watch} {} {FLAGS}", address.port()));
     let words = [&*format!("cannot listen on {address}: "), "Choose another port with PORT="];
     launcher.run().fails(254, &words);
+}
+
+fn a_stage_is_watched_only_once_at_a_time() {
+    let first = Watch::start("silent");
+    first.wait_for("invalid");
+    let second = launcher("silent", FLAGS).with(|command, _| command.current_dir(&first.folder));
+    second.run().fails(254, &["my-stage is already being watched"]);
+    first.end();
 }
