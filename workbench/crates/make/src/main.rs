@@ -143,8 +143,8 @@ fn prepare_stages(workspace: &Workspace) -> Result<Workspace, MakeError> {
     // This program is in the real target folder, wherever cargo's settings have put that.
     if let Ok(program) = env::current_exe().and_then(|path| path.canonicalize()) {
         own_stage::touch_after_other_clone(workspace, &program.with_file_name("last-clone"));
+        own_stage::touch_replaced_files(workspace, program.ancestors().nth(2).unwrap_or(&program));
     }
-    own_stage::touch_replaced_files(workspace);
     Workspace::read(workspace.root())
 }
 

@@ -1,11 +1,5 @@
 //! Rejects a program that cargo has built from older sources. The workbench never builds the program of `--bin`, and a
 //! verdict on old code would be taken for a verdict on the new code.
-//!
-//! Cargo lists a program's sources in a file beside it, in the notation of make. For `node`, that is `node.d`:
-//!
-//! ```text
-//! /my\ node/target/debug/node: /my\ node/src/main.rs /my\ node/src/rpc.rs
-//! ```
 
 #![expect(
     clippy::disallowed_types,
@@ -16,6 +10,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use workbench_make::dep_info;
 use workbench_make::shell::quoted;
 use world::error::Error;
 
@@ -41,16 +36,7 @@ fn changed_source(program: &Path) -> Option<PathBuf> {
     let now = SystemTime::now();
     let has_changed =
         |source: &PathBuf| modified(source).is_some_and(|time| built < time && time <= now);
-    sources(&rule).into_iter().find(has_changed)
-}
-
-/// The inputs listed in a dep-info file. The format is `PROGRAM: a.rs with\ space.rs`.
-pub fn sources(rule: &str) -> Vec<PathBuf> {
-    let Some((_, list)) = rule.lines().next().unwrap_or_default().split_once(": ") else {
-        return vec![];
-    };
-    // No path contains a NUL, so it can stand in for the escaped spaces.
-    list.replace("\\ ", "\0").split(' ').map(|path| path.replace('\0', " ").into()).collect()
+    dep_info::listed_in(&rule).into_iter().find(has_changed)
 }
 
 fn modified(path: &Path) -> Option<SystemTime> {

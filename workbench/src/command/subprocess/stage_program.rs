@@ -51,7 +51,11 @@ impl StageProgram {
     pub async fn build(&self, doing: &dyn Fn(&str)) -> Result<Finished, Error> {
         let building = format!("building {}", self.stage);
         doing(&building);
-        Workspace::read(Path::new("")).iter().for_each(touch_replaced_files);
+        if let Ok(workspace) = Workspace::read(Path::new("")) {
+            // The program is `TARGET/PROFILE/examples/NAME`.
+            let target = self.simulate.ancestors().nth(3).unwrap_or(Path::new("target"));
+            touch_replaced_files(&workspace, target);
+        }
         let colour = if self.terminal.has_colour { "always" } else { "never" };
         let build = Build::simulation(&stage_crate(&self.stage).package, Profile::Dev);
         let show = |status: &str| doing(&format!("{building}: {status}"));

@@ -16,13 +16,13 @@ use std::path::{self, Path, PathBuf};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
+use workbench_make::dep_info::build_inputs;
 use workbench_make::shell::quoted;
 use workbench_make::walk::walk;
 
 use super::authors::{Authors, Change};
 use super::script::is_script;
 use crate::challenge::challenges_file;
-use crate::command::shared::stale_program::sources;
 
 /// The time between two polls. A change is reported only once two polls in a row agree, because an editor writes a file
 /// in several steps, and a formatter may then write it again.
@@ -170,7 +170,7 @@ impl FileChanges {
             return;
         }
         self.dep_info_stamp = stamp;
-        for file in build_inputs(dep_info) {
+        for file in build_inputs(std::slice::from_ref(dep_info)).into_iter().map(OsString::from) {
             if self.files.insert(file.clone())
                 && let Some(stamp) = stamp_of(&file)
             {
@@ -209,19 +209,6 @@ fn stamp(metadata: &Metadata) -> Stamp {
         inode: metadata.ino(),
         mode: metadata.mode(),
     }
-}
-
-/// The inputs listed in a dep-info file, and their crates' manifests.
-fn build_inputs(dep_info: &Path) -> Vec<OsString> {
-    let text = fs::read_to_string(dep_info).unwrap_or_default();
-    // Ignore the output of build scripts, or each build would trigger another build.
-    let generated = dep_info.ancestors().nth(2).unwrap_or(dep_info).join("build");
-    let with_manifest = |input: PathBuf| {
-        let mut manifests = input.ancestors().map(|folder| folder.join("Cargo.toml"));
-        manifests.find(|manifest| manifest.is_file()).into_iter().chain([input])
-    };
-    let inputs = sources(&text).into_iter().filter(|input| !input.starts_with(&generated));
-    inputs.flat_map(with_manifest).map(OsString::from).collect()
 }
 
 /// Collects the files in `roots`, and in `depth` levels of subfolders. Follows links.

@@ -128,6 +128,24 @@ fn a_restored_backup_becomes_newer_than_what_plain_cargo_has_built_in_between() 
 }
 
 #[test]
+fn a_restored_file_of_a_library_becomes_newer_than_the_last_build() {
+    for dep_info in ["target/debug/examples/simulate-first.d", "target/debug/first.d"] {
+        let folder = with_two_stages();
+        folder.write("my library/lib.rs", "");
+        folder.write("my library/untouched.rs", "");
+        let age = "touch -t 200001010000 old.rs my*/*.rs && touch -t 201001010000 built";
+        folder.shell(&format!("{age} && make run MODULE=first")).succeeds();
+
+        let library = folder.path("").canonicalize().unwrap().join("my\\ library");
+        let library = library.display();
+        folder.write(dep_info, &format!("first: {library}/lib.rs {library}/untouched.rs\n"));
+        let newer = "make run MODULE=first 2>&- && find my* -name '*.rs' -newer built";
+        let printed = folder.shell(&format!("mv old.rs 'my library/lib.rs' && {newer}")).succeeds();
+        assert_eq!(printed, "my library/lib.rs\n", "{dep_info}");
+    }
+}
+
+#[test]
 fn a_saved_file_keeps_its_time() {
     let folder = with_two_stages();
     let save = "echo >new && touch -r new saved && mv new first/src/lib.rs";
