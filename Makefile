@@ -35,8 +35,7 @@ build: no_variables
 
 # Runs the quick tests, including the snapshot tests, and checks that your own stages meet their challenges.
 test:
-	@$(reject_stray_word)$(reject_undefined_name)$(check_variables)
-	@$(run_tests) $(tested_subject) $(make_call) $(if $(filter FLAGS,$(typed_names)),$(FLAGS))
+	@$(reject_stray_word)$(reject_undefined_name)$(forward) $(if $(filter FLAGS,$(typed_names)),$(FLAGS))
 
 book: no_variables
 	@sh workbench/scripts/check-links.sh

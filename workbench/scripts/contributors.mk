@@ -1,5 +1,7 @@
 # The goals for contributors. The Makefile includes this file, and lists its goals in .PHONY.
 
+run_tests = sh workbench/scripts/test.sh
+
 test-changed test-all test-rest: no_variables
 	@$(run_tests) $(@:test-%=%)
 

@@ -6,7 +6,6 @@ no_variables:
 	@$(if $(typed_names),$(check_variables),:)
 
 make_program = sh workbench/crates/make/start.sh
-run_tests = sh workbench/scripts/test.sh
 quote = '$(subst ','\'',$(1))'
 
 # Variables that are meant for other programs: Rust's tools, the C compiler, the tests and the operating system.
@@ -19,9 +18,6 @@ foreign_names_ := CARGO% RUST% SCCACHE_% CCACHE_% CRATE_CC_% PKG_CONFIG% MIMALLO
 # The names of the other variables on the command line. The program reads their values from the environment.
 typed_names := $(filter-out $(foreign_names_),\
 	$(foreach name_,$(.VARIABLES),$(if $(filter command,$(origin $(name_))),$(name_))))
-tested_stage = $(strip $(if $(filter STAGE,$(typed_names)),$(STAGE),$(MODULE)))
-tested_program = $(if $(filter BIN,$(typed_names)),$(strip $(BIN)))
-tested_subject = $(if $(tested_program),program $(call quote,$(tested_program)),quick $(call quote,$(tested_stage)))
 
 # The program rejects variables that have no effect, and then executes the goal.
 forward = exec $(make_program) $@ $(make_call)

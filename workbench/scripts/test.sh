@@ -1,32 +1,30 @@
-# Runs the tests for the Makefile, from the repository's root. If a test fails, the remaining tests still run.
+# Runs the contributors' tests for the Makefile, from the repository's root. If a test fails, the remaining tests still run.
+# `make test` itself is in workbench/crates/make/src/recipe/test.
 #
-#     sh workbench/scripts/test.sh quick [STAGE CALL...] | program PATH CALL... | changed [COMMIT]
-#     sh workbench/scripts/test.sh all | rest | browser | first-pages | without-interception
+#     sh workbench/scripts/test.sh changed [COMMIT] | all | rest | browser | first-pages | without-interception
 #
 # Lists of packages and flags are split into words on purpose. So is CARGO, as in CARGO="cargo +nightly".
 # shellcheck disable=SC2046,SC2086
 set -eu
-status=0 summary=''
+status=0
 # The stages whose test program `all` has already run.
 tested_stages=''
 # The tests of known-bad nodes that `make test` leaves to `make test-rest`.
-slow_tests='after_faults::every_check_finds table::every_invalid_run requirements::a_sweep storms::'
-# The exit statuses of an assessment in which a run had to be stopped: see workbench/src/command/assess.rs.
-unfinished_run=4 unfinished_without_verdict=5
+slow_tests=$(cat workbench/scripts/slow-tests.txt)
 unoptimised='--profile dev --config .cargo/unoptimised.toml'
 
 # `command` would also avoid the recursion, but in bash 3.2 its failure ends the script, even before `||`.
 cargo() { env ${CARGO:-cargo} "$@"; }
-make_program() { sh workbench/crates/make/start.sh "$@"; }
+build_simulation() { make simulate MODULE="$1" FLAGS=--help >/dev/null; }
 contains() { printf '%s\n' $1 | grep -qFx -e "$2"; }
 has_unit_tests() { grep -rqsE '#\[[a-z_:]*test[](]|cfg\(test\)' "$1/src"; }
 
-# cargo_test PACKAGES FLAG...: tests the packages, if there are any. Sets `result`, and `status` after a failure.
+# cargo_test PACKAGES FLAG...: tests the packages, if there are any. Sets `status` after a failure.
 cargo_test() {
     [ -n "$1" ] || return 0
-    selection=$(printf -- '--package %s ' $1) result=passed
+    selection=$(printf -- '--package %s ' $1)
     shift
-    cargo test --no-fail-fast $selection "$@" || status=$? result=FAILED
+    cargo test --no-fail-fast $selection "$@" || status=$?
 }
 
 # Prints the name and the folder of each package that `cargo tree` finds with these flags.
@@ -39,96 +37,14 @@ tree() {
         }'
 }
 
-# Whether a stage may have tests other than its rule tests, which its assessment runs.
-has_own_tests() {
-    grep -rqsE '#\[[^]]*test|\[\[test' "$1/src" "$1/Cargo.toml" ||
-        [ -n "$(find "$1/tests" -name '*.rs' ! -path "$1/tests/rules.rs" 2>/dev/null)" ] ||
-        { [ -f "$1/tests/rules.rs" ] && [ "$(grep -c '#\[[^]]*test' "$1/tests/rules.rs")" -gt 1 ]; }
-}
-
-# test_stage STAGE CALL...: assesses a stage, and then runs its own tests. CALL says how make was called.
-test_stage() {
-    package=$(make_program --package "$1")
-    folder=$(make_program --folder "$1")
-    # Building the simulation first shows a compiler error only once.
-    make_program --build-simulation "$package" || { fail $? "$folder does not compile" && return; }
-    # The simulation doesn't include src/main.rs. Built as a test, that file needs only the simulation's libraries.
-    cargo test --no-run --quiet --profile dev --package "$package" --bins ||
-        { fail $? "$folder does not compile" && return; }
-    code=0
-    # Whoever sets a variable such as CHALLENGE= or SEED= wants a verdict, whatever the stage is called.
-    if contains "$failing_stages workbench/starter" "$folder" && contains "MODULE STAGE" "${3:-MODULE}"; then
-        result=skipped
-        summarise "the challenge of $folder: in the book, it isn't meant to pass"
-    else
-        assess "$@"
-    fi
-    has_own_tests "$folder" || return 0
-    # Unlike a simulation, a test has no limits, so it would hang or fill the memory.
-    if contains "$unfinished_run $unfinished_without_verdict" "$code"; then
-        result=skipped
-        summarise "the tests of $folder: they might never end, like the run above"
-        return
-    fi
-    # The test harness would hide the warnings of tests that pass, and keep some nodes' prints from the simulation.
-    export RUST_TEST_NOCAPTURE=1
-    cargo_test "$package" --tests -- --exact --skip no_rule_is_broken
-    unset RUST_TEST_NOCAPTURE
-    summarise "the tests of $folder"
-}
-
-# test_program PATH CALL...: assesses a program in any language.
-test_program() {
-    folder=$1 code=0
-    shift
-    assess '' "$@"
-}
-
-# Sets `code` to the assessment's exit status, unless that is 0.
-assess() {
-    make_program --assess "$@" || code=$?
-    case " $* " in *" --help "* | *" -h "*) [ "$code" != 0 ] || code=help ;; esac
-    case $code in
-    help) result=skipped && summarise "the challenge of $folder: FLAGS= asked for help" ;;
-    0) result=passed && summarise "the challenge of $folder" ;;
-    3) result=partial && summarise "the challenge of $folder: it passes, but not all checks ran as written" ;;
-    1 | "$unfinished_run") fail 1 "the challenge of $folder" ;;
-    2 | "$unfinished_without_verdict") status=2 result=UNKNOWN && summarise "the challenge of $folder has no verdict: see above" ;;
-    130) exit 130 ;;
-    *) status=$code result=ERROR && summarise "the challenge of $folder was not tested: see the error above" ;;
-    esac
-}
-
-# fail STATUS WHAT
-fail() {
-    status=$1 result=FAILED
-    summarise "$2"
-}
-
-summarise() { summary="$summary$(printf '  %-7s  %s' "$result" "$1")\n"; }
-print_summary() { printf '\nSummary:\n%b' "$summary"; }
-
-test_quickly() {
-    # This reuses the libraries that `make run` has built.
-    cargo_test "common shared-features" --tests $unoptimised
-    summarise common
-    cargo_test "verdict-tests $top_level_stages" --test all -- \
-        $(printf -- '--skip %s ' $slow_tests)
-    summarise "the top-level stages and the known-bad nodes"
-    # One at a time, so that a stage that doesn't compile yet doesn't stop the others.
-    for stage in $own_stages; do
-        test_stage "$stage" test '' .
-    done
-    print_summary
-    echo "\`make test-all\` also tests the later stages, the workbench and the book."
-}
-
 # group_packages PACKAGES [TESTED]: divides the packages, except TESTED, into groups that are built together.
 group_packages() {
     selected='' libraries='' stages='' others=''
     while read -r package folder; do
         contains "$1" "$package" || continue
-        ! contains "browser-tests benchmark-servers $own_packages" "$package" || continue
+        ! contains "browser-tests benchmark-servers" "$package" || continue
+        # Any other top-level crate is a reader's.
+        case $folder in */* | common | workbench) ;; *) contains "$tutorial_stages" "$package" || continue ;; esac
         selected="$selected $package"
         if grep -q '^test = false' "$folder/Cargo.toml" && has_unit_tests "$folder"; then
             echo "error: $package has unit tests, but \`test = false\` in $folder/Cargo.toml disables them" >&2
@@ -218,7 +134,7 @@ test_changes() {
 # Tests a report and the book's first page in a browser.
 test_first_pages() {
     cargo build --package workbench --features allocator
-    for stage in $top_level_stages; do make_program --build-simulation "$stage"; done
+    for stage in $top_level_stages; do build_simulation "$stage"; done
     for filter in report::the_verdict start_here::; do
         cargo_test browser-tests $unoptimised --test browser -- "$filter"
     done
@@ -230,48 +146,34 @@ test_in_browser() {
     cargo build --profile test --package workbench --package book-puzzles --bins --features allocator
     # The browser tests run the simulations of the stages that they mention.
     for stage in $tutorial_stages; do
-        ! grep -rqsF -e "$stage" workbench/crates/browser-tests/tests || make_program --build-simulation "$stage"
+        ! grep -rqsF -e "$stage" workbench/crates/browser-tests/tests || build_simulation "$stage"
     done
     cargo_test browser-tests $unoptimised
 }
 
-tutorial_stages=$(make_program --stage-packages)
+tutorial_stages=$(sh workbench/crates/make/start.sh --stage-packages)
 top_level_stages=$(printf '%s\n' $tutorial_stages | grep -v '^stage-' || true)
-own_stages=$(make_program --own-stages)
-failing_stages=$(make_program --failing-stages)
 case $1 in changed | all | rest | without-interception)
-    own_packages=$(for stage in $own_stages; do make_program --package "$stage" && echo; done)
     members=$(tree --depth 0)
     all_packages=$(printf '%s\n' "$members" | cut -d ' ' -f 1)
     ;;
 esac
 
-case $1:${2:-} in
-quick:) test_quickly ;;
-quick:*)
-    shift
-    test_stage "$@"
-    print_summary
-    ;;
-program:*)
-    shift
-    test_program "$@"
-    print_summary
-    ;;
-changed:*) test_changes "${2:-}" ;;
-all:)
+case $1 in
+changed) test_changes "${2:-}" ;;
+all)
     test_packages "$all_packages"
     echo "Not tested here: how pages look in a browser. \`make test-browser\` does that."
     ;;
-rest:)
-    # With the same packages as in `test_quickly`, cargo builds nothing again.
+rest)
+    # With the same packages as in `make test`, cargo builds nothing again.
     cargo_test "verdict-tests $top_level_stages" --test all -- $slow_tests
     tested_stages=$top_level_stages
     test_packages "$all_packages" "common verdict-tests"
     ;;
-browser:) test_in_browser ;;
-first-pages:) test_first_pages ;;
-without-interception:) test_without_interception ;;
+browser) test_in_browser ;;
+first-pages) test_first_pages ;;
+without-interception) test_without_interception ;;
 *) echo "error: there are no tests called \`$1\`" >&2 && exit 2 ;;
 esac
 exit "$status"

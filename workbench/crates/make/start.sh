@@ -17,7 +17,7 @@ if grep -qs '^<<<<<<<' Cargo.lock; then
     exit 1
 fi
 
-# Most goals work without links, so this is only a warning. A goal's script may call us many more times, with a flag.
+# Most goals work without links, so this is only a warning. Only scripts pass a flag, and their goals have had the warning.
 case ${1:-} in --*) ;; *) sh workbench/scripts/check-links.sh || : ;; esac
 
 # The program's path depends on cargo's settings, so a link records it. The names in this script end in an underscore,

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use clap::Args;
 use runner::cluster::program::NodeCommand;
 use runner::console::{Terminal, print};
-use world::checker::Verdict;
+use workbench_make::AssessmentStatus;
 use world::error::Error;
 use world::numbers::whole;
 
@@ -22,16 +22,6 @@ use crate::assessment::{Assessed, Assessor, Assignment, ProgressListener, Tester
 use crate::options::Options;
 use crate::options::jobs::Jobs;
 use crate::options::words::own;
-
-/// The exit status if the server has passed, but not the whole challenge. `scripts/test.sh` doesn't count it as a failure.
-const PARTIAL_PASS: u8 = 3;
-
-/// The exit status if the server fails with a run that had to be stopped. `scripts/test.sh` then skips the stage's own
-/// tests, which might never end.
-const UNFINISHED_RUN: u8 = 4;
-
-/// Like [`UNFINISHED_RUN`], but the server has no verdict.
-const UNFINISHED_WITHOUT_VERDICT: u8 = 5;
 
 /// Runs a challenge's checkpoints, sweep and rule tests, until one fails
 #[derive(Args)]
@@ -118,21 +108,22 @@ impl ChallengeArguments {
             Ok((assessor.report(&assessment).await?, assessment.result))
         })?;
         print(&report)?;
-        Ok(match result {
-            Err(unmet) => exit_status(&unmet),
-            Ok(_) if requirements.has_wrong_checker() => Verdict::Unknown.exit_status(),
-            Ok(_) if !requirements.are_whole() => PARTIAL_PASS,
-            Ok(_) => Verdict::Valid.exit_status(),
-        })
+        let status = match result {
+            Err(unmet) => status_of(&unmet),
+            Ok(_) if requirements.has_wrong_checker() => AssessmentStatus::Undecided,
+            Ok(_) if !requirements.are_whole() => AssessmentStatus::PartlyMet,
+            Ok(_) => AssessmentStatus::Met,
+        };
+        Ok(status.code())
     }
 }
 
-fn exit_status(unmet: &Unmet) -> u8 {
+fn status_of(unmet: &Unmet) -> AssessmentStatus {
     match (unmet.outcome().is_failed(), unmet.is_unfinished_run()) {
-        (true, false) => Verdict::Invalid.exit_status(),
-        (true, true) => UNFINISHED_RUN,
-        (false, false) => Verdict::Unknown.exit_status(),
-        (false, true) => UNFINISHED_WITHOUT_VERDICT,
+        (true, false) => AssessmentStatus::Failed,
+        (true, true) => AssessmentStatus::FailedUnfinished,
+        (false, false) => AssessmentStatus::Undecided,
+        (false, true) => AssessmentStatus::UndecidedUnfinished,
     }
 }
 

@@ -84,9 +84,16 @@ fn wrong_flags_are_rejected() {
 }
 
 fn the_limit_on_faults_applies_to_every_flag_that_plans_them() {
-    for faults in ["--nemesis kill", "--faults kill", "--faults pause,loss", "--faults partition", "--faults any"] {
+    for faults in [
+        "--nemesis kill",
+        "--faults kill",
+        "--faults pause,loss",
+        "--faults partition",
+        "--faults any",
+    ] {
         let flags = "-w echo --rate 0 --time-limit 1000000 --nemesis-interval 0.001";
-        let options: workbench::options::Options = format!("{flags} {faults}").parse().expect("flags");
+        let options: workbench::options::Options =
+            format!("{flags} {faults}").parse().expect("flags");
         let error = options.check().expect_err(faults).to_string();
         assert!(error.contains("plan 1000000000 faults"), "{faults}: {error}");
     }

@@ -413,7 +413,10 @@ fn a_search_that_a_node_ends_prints_the_command_for_that_run() {
         for search in ["sweep -w echo --seeds 1 --seed 5", "shrink -w echo --seed 5", in_trial] {
             let make = ["--reproduce-with", "make simulate MODULE=mine DRAW=yes"];
             let stderr = using(what, search).with(|command, _| command.args(make)).run().stderr;
-            assert!(stderr.ends_with("\n  make simulate MODULE=mine DRAW=yes SEED=5\n"), "{stderr}");
+            assert!(
+                stderr.ends_with("\n  make simulate MODULE=mine DRAW=yes SEED=5\n"),
+                "{stderr}"
+            );
         }
         let stderr = using(what, "sweep -w echo --seeds 8").run().stderr;
         let seed = runner::system::fatal_seed(&stderr, 0).expect("a seed");

@@ -1,9 +1,12 @@
 //! Why a command is rejected or fails.
 
 use std::fmt;
-use std::io;
+use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitStatus;
+
+/// The exit status after Ctrl-C, as in shells.
+pub(crate) const INTERRUPTED: u8 = 130;
 
 /// Why a command is rejected or fails, with a message for the user.
 #[derive(Debug)]
@@ -19,6 +22,8 @@ pub enum MakeError {
     },
     /// Cargo or git failed, and has already printed why.
     Failed(ExitStatus),
+    /// The user has pressed Ctrl-C.
+    Interrupted,
 }
 
 impl MakeError {
@@ -34,6 +39,15 @@ impl MakeError {
             MakeError::Usage(_) => 254,
             MakeError::System { .. } => 255,
             MakeError::Failed(status) => status.code().map_or(255, |code| code as u8),
+            MakeError::Interrupted => INTERRUPTED,
+        }
+    }
+
+    /// Prints the error to stderr, unless the user has already seen its cause.
+    pub fn print(&self) {
+        if !matches!(self, MakeError::Failed(_) | MakeError::Interrupted) {
+            // Continue even if stderr is closed.
+            let _ = writeln!(io::stderr(), "{self}");
         }
     }
 }
@@ -44,6 +58,7 @@ impl fmt::Display for MakeError {
             MakeError::Usage(why) => f.write_str(why),
             MakeError::System { doing, source } => write!(f, "could not {doing}: {source}"),
             MakeError::Failed(status) => status.fmt(f),
+            MakeError::Interrupted => f.write_str("interrupted"),
         }
     }
 }

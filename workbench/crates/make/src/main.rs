@@ -2,15 +2,8 @@
 //!
 //! ```text
 //! workbench-make GOAL 'ALL_GOALS' 'VARIABLES_SET_BY_THE_USER' CALLER_FOLDER [FLAG]…
-//! workbench-make --assess STAGE …            decides whether a stage meets its challenge, for `make test`;
-//!                                            with BIN=, STAGE is empty; the other arguments are those that follow a GOAL
-//! workbench-make --own-stages                lists the stages that the user has created
-//! workbench-make --failing-stages            lists the names of the stages that the book makes fail on purpose
-//! workbench-make --stage-packages            lists the packages of the tutorial's stages
-//! workbench-make --package STAGE             prints the name of a stage's package
-//! workbench-make --folder STAGE              prints a stage's folder
-//! workbench-make --last-stage                prints the name of the stage that `make soak` sweeps
-//! workbench-make --build-simulation PACKAGE  builds a stage's simulation, as `make simulate` does
+//! workbench-make --stage-packages  lists the packages of the tutorial's stages, for the contributors' tests
+//! workbench-make --last-stage      prints the name of the stage that `make soak` sweeps
 //! ```
 
 use std::env;
@@ -20,58 +13,31 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use workbench_make::build::{self, Profile};
-use workbench_make::course::Course;
 use workbench_make::recipe::{self, Builder, Context, LastStep};
-use workbench_make::workspace::StageCrate;
-use workbench_make::{
-    Build, Goal, Invocation, MakeArgs, MakeError, Pgo, Variable, Workspace, own_stage,
-};
+use workbench_make::{Build, Goal, Invocation, MakeArgs, MakeError, Pgo, Workspace, own_stage};
 
 fn main() -> ExitCode {
-    let Err(error) = follow_arguments().and_then(finish) else { return ExitCode::SUCCESS };
-    print_error(&error);
-    ExitCode::from(error.exit_status())
+    follow_arguments().unwrap_or_else(|error| {
+        error.print();
+        ExitCode::from(error.exit_status())
+    })
 }
 
-fn follow_arguments() -> Result<LastStep, MakeError> {
+fn follow_arguments() -> Result<ExitCode, MakeError> {
     let arguments: Vec<String> =
         env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
     let workspace = &Workspace::read(Path::new(""))?;
     match &arguments[..] {
-        [flag] if flag == "--own-stages" => Ok(LastStep::Print(workspace.own_stages().join("\n"))),
-        [flag] if flag == "--failing-stages" => {
-            let course = Course::read(workspace)?;
-            let mut stages = workspace.own_stages();
-            stages.retain(|stage| course.fails_on_purpose(stage));
-            Ok(LastStep::Print(stages.join("\n")))
-        }
         [flag] if flag == "--stage-packages" => {
-            let stages = workspace.stages().into_iter().filter(|stage| workspace.is_listed(stage));
-            let packages = stages.map(|stage| workspace.stage_crate(stage).package + "\n");
-            Ok(LastStep::Print(packages.collect()))
+            let packages =
+                workspace.tutorial_crates().into_iter().map(|stage| stage.package + "\n");
+            print(&packages.collect::<String>())?;
         }
-        [flag, package] if flag == "--build-simulation" => {
-            Build::simulation(package, Profile::Dev).run(&[]).map(|_| LastStep::Nothing)
-        }
-        [flag, stage] if flag == "--package" => {
-            Ok(LastStep::Print(crate_of(workspace, stage).package))
-        }
-        [flag, stage] if flag == "--folder" => {
-            Ok(LastStep::Print(crate_of(workspace, stage).folder.display().to_string()))
-        }
-        [flag] if flag == "--last-stage" => {
-            Ok(LastStep::Print(workspace.last_stage().unwrap_or_default().to_owned()))
-        }
-        [flag, stage, call @ ..] if flag == "--assess" => {
-            assess(workspace, stage, &Call::read(call)?)
-        }
-        [goal, call @ ..] => follow_goal(workspace, Goal::named(goal), &Call::read(call)?),
-        [] => Err(not_from_makefile()),
+        [flag] if flag == "--last-stage" => print(workspace.last_stage().unwrap_or_default())?,
+        [goal, call @ ..] => return follow_goal(workspace, Goal::named(goal), &Call::read(call)?),
+        [] => return Err(not_from_makefile()),
     }
-}
-
-fn crate_of(workspace: &Workspace, typed: &str) -> StageCrate {
-    workspace.stage_crate(&recipe::stage_meant_by(workspace, typed.trim_end_matches('/')))
+    Ok(ExitCode::SUCCESS)
 }
 
 /// How the user called `make`.
@@ -114,7 +80,7 @@ fn not_from_makefile() -> MakeError {
     MakeError::Usage("this program is for the Makefile: type `make`".to_owned())
 }
 
-fn follow_goal(workspace: &Workspace, goal: Goal, call: &Call) -> Result<LastStep, MakeError> {
+fn follow_goal(workspace: &Workspace, goal: Goal, call: &Call) -> Result<ExitCode, MakeError> {
     if let Some(note) = call.typed.note(goal) {
         print_stderr(&note);
     }
@@ -127,14 +93,7 @@ fn follow_goal(workspace: &Workspace, goal: Goal, call: &Call) -> Result<LastSte
     if let Some(note) = recipe::borrowing_note(make) {
         print_stderr(&note);
     }
-    Ok(last_step)
-}
-
-/// `make test` has already followed its goal, so this prints no notes.
-fn assess(workspace: &Workspace, stage: &str, call: &Call) -> Result<LastStep, MakeError> {
-    let asked =
-        call.typed.invocation(Goal::Test)?.with(Variable::Stage, stage.trim_end_matches('/'));
-    recipe::assess(&call.context(&asked, workspace))
+    finish(make, last_step)
 }
 
 /// Lets cargo build the code that is now in each stage's folder. Returns the workspace as it is afterwards.
@@ -148,17 +107,25 @@ fn prepare_stages(workspace: &Workspace) -> Result<Workspace, MakeError> {
     Workspace::read(workspace.root())
 }
 
-fn finish(step: LastStep) -> Result<(), MakeError> {
+fn finish(make: &Context, step: LastStep) -> Result<ExitCode, MakeError> {
     match step {
         LastStep::Start(mut command) => {
             let error = command.exec();
             Err(MakeError::path("run", command.get_program())(error))
         }
-        LastStep::Print(text) => match io::stdout().write_all(text.as_bytes()) {
-            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
-            written => written.map_err(MakeError::path("write to", "stdout")),
-        },
-        LastStep::Nothing => Ok(()),
+        LastStep::Print(text) => print(&text).map(|()| ExitCode::SUCCESS),
+        LastStep::RunTests => {
+            let (summary, status) = recipe::run_tests(make)?;
+            print(&summary).map(|()| ExitCode::from(status))
+        }
+        LastStep::Nothing => Ok(ExitCode::SUCCESS),
+    }
+}
+
+fn print(text: &str) -> Result<(), MakeError> {
+    match io::stdout().write_all(text.as_bytes()) {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        written => written.map_err(MakeError::path("write to", "stdout")),
     }
 }
 
@@ -206,13 +173,7 @@ impl Builder for Cargo {
     }
 
     fn update_lock(&self) {
-        build::update_lock().unwrap_or_else(|error| print_error(&error));
-    }
-}
-
-fn print_error(error: &MakeError) {
-    if !matches!(error, MakeError::Failed(_)) {
-        print_stderr(&error.to_string());
+        build::update_lock().unwrap_or_else(|error| error.print());
     }
 }
 

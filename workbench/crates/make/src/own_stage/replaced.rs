@@ -83,10 +83,11 @@ fn sources(workspace: &Workspace, target: &Path) -> BTreeSet<PathBuf> {
 
     // Cargo's paths are absolute, so each file in the workspace would otherwise have two names.
     let root = workspace.root().join(".").canonicalize().unwrap_or_default();
-    let inputs = build_inputs(&dep_infos).into_iter().map(|input| match input.strip_prefix(&root) {
-        Ok(relative) => workspace.root().join(relative),
-        Err(_) => input,
-    });
+    let inputs =
+        build_inputs(&dep_infos).into_iter().map(|input| match input.strip_prefix(&root) {
+            Ok(relative) => workspace.root().join(relative),
+            Err(_) => input,
+        });
     own_files(workspace).chain(inputs).collect()
 }
 

@@ -11,16 +11,17 @@ mod processes;
 mod puzzles;
 mod runs;
 mod stages;
+mod test;
 
 use std::process::Command;
 
 pub use self::context::{Builder, Context};
+pub use self::names::notes;
 use self::names::with_canonical_names;
-pub use self::names::{notes, stage_meant_by};
+pub use self::test::run_tests;
 use crate::build::Profile;
 use crate::error::{MakeError, reject};
 use crate::goal::{Goal, Variable};
-use crate::workspace::STARTER;
 
 /// The action that remains after a goal has been checked and its programs have been built.
 #[derive(Debug)]
@@ -29,6 +30,8 @@ pub enum LastStep {
     Start(Box<Command>),
     /// Print this text.
     Print(String),
+    /// Call [`run_tests`].
+    RunTests,
     /// The rest of the recipe is in the Makefile.
     Nothing,
 }
@@ -58,7 +61,7 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
         Goal::Diff => LastStep::Print(diff::diff(make)?),
         Goal::New => LastStep::Print(stages::new(make)?),
         Goal::Remove => LastStep::Print(stages::remove(make)?),
-        Goal::Test => check_test(make).map(|()| LastStep::Nothing)?,
+        Goal::Test => test::check(make).map(|()| LastStep::RunTests)?,
         Goal::TestBrowser
         | Goal::BookServe
         | Goal::BenchSweeps
@@ -66,38 +69,6 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
         | Goal::Soak
         | Goal::Other => LastStep::Nothing,
     })
-}
-
-/// The part of `make test` that decides whether the stage in `MODULE=`, or the program in `BIN=`, meets its challenge.
-pub fn assess(make: &Context) -> Result<LastStep, MakeError> {
-    let make = &Context { asked: &with_canonical_names(make), ..*make };
-    let command = match make.asked.get(Variable::Bin) {
-        Some(_) => processes::assess(make)?,
-        None => runs::assess(make)?,
-    };
-    Ok(LastStep::Start(Box::new(command)))
-}
-
-fn check_test(make: &Context) -> Result<(), MakeError> {
-    if make.asked.get(Variable::Bin).is_some() {
-        make.node()?;
-        return make.challenge_flags().map(drop);
-    }
-    // The starter has no challenge of its own, so it is only built.
-    if make.asked.get(Variable::Stage) == Some(STARTER)
-        && make.asked.get(Variable::Challenge).is_none()
-    {
-        return Ok(());
-    }
-    if make.asked.get(Variable::Stage).is_some() {
-        return runs::check_assessment(make).map(drop);
-    }
-    match Goal::Test.takes().iter().find(|variable| make.asked.get(**variable).is_some()) {
-        Some(variable) => {
-            reject(&format!("{}= applies to a single stage: name it with MODULE=", variable.name()))
-        }
-        None => Ok(()),
-    }
 }
 
 /// A note for a run whose checker comes from another stage.

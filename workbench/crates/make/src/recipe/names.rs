@@ -34,7 +34,7 @@ fn existing_stages(goal: Goal) -> &'static [Variable] {
 
 /// The stage that a typed name means. The book's commands keep working for a reader who has kept a stage in
 /// `make watch`, and so has never created the stage that they name.
-pub fn stage_meant_by(workspace: &Workspace, typed: &str) -> String {
+fn stage_meant_by(workspace: &Workspace, typed: &str) -> String {
     substitute(workspace, typed).unwrap_or_else(|| workspace.canonical_name(typed))
 }
 

@@ -178,6 +178,12 @@ impl Workspace {
         self.names(&|one| self.has_folder(one) && one.is_own())
     }
 
+    /// The crates of the tutorial's stages.
+    pub fn tutorial_crates(&self) -> Vec<StageCrate> {
+        let listed = self.stages().into_iter().filter(|stage| self.is_listed(stage));
+        listed.map(|stage| self.stage_crate(stage)).collect()
+    }
+
     /// The stage that `make soak` tests under heavy message loss. We pick the last stage before the tutorial starts to
     /// use `--liveness`, because no server reliably passes a liveness check under such loss. A stage with its own
     /// workload doesn't qualify, because its checker may assume that loss is rare. Nor does a single node, which has no

@@ -52,7 +52,7 @@ impl DryRun {
             Ok(match recipe::follow(&make)? {
                 LastStep::Start(command) => shown(&command),
                 LastStep::Print(text) => text,
-                LastStep::Nothing => String::new(),
+                LastStep::RunTests | LastStep::Nothing => String::new(),
             })
         })
     }

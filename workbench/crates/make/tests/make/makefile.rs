@@ -301,7 +301,9 @@ fn cargo_is_not_told_of_a_jobserver_that_it_cannot_reach() {
     let folder = Folder::with_makefile();
     let cargo = folder.read("bin/cargo") + "echo \"cargo got: $MAKEFLAGS$MFLAGS.\" >&2\n";
     folder.program("bin/cargo", &cargo);
-    for command in ["make -j8 run MODULE=echo", "MAKEFLAGS=-j8 make run MODULE=echo", "make -j8 build"] {
+    for command in
+        ["make -j8 run MODULE=echo", "MAKEFLAGS=-j8 make run MODULE=echo", "make -j8 build"]
+    {
         assert_contains(&folder.shell(command).succeeds(), "cargo got: .");
     }
 }

@@ -14,8 +14,9 @@ const PACKAGES: [(&str, &str, &str, &str); 6] = [
 
 const SIMULATION: &str = "target/debug/simulate-mine";
 
-/// The call that runs a reader's own tests. The assessment runs the rule tests.
-const OWN_TESTS: &str = "mine --tests -- --exact --skip no_rule_is_broken;";
+/// The calls that run a reader's own tests. The assessment runs the rule tests.
+const OWN_TESTS: &str =
+    "mine --profile dev --tests -- --exact --skip no_rule_is_broken; mine --profile dev --doc --;";
 
 /// A committed workspace with the reader's stage `mine`. Its cargo records the calls that run tests. `cargo tree` is real.
 fn workspace() -> Folder {
@@ -39,8 +40,9 @@ fn workspace() -> Folder {
     let cargo = format!(
         "#!/bin/sh\n[ \"$1\" != tree ] || exec '{}' \"$@\"\n\
          [ \"$1\" != rustc ] || {{ echo '\"executable\":\"target/debug/x\"'; exit ${{BUILD:-0}}; }}\n\
+         [ \"$1$2\" != build--quiet ] || exit ${{NODE:-0}}\n\
          [ \"$1\" != build ] || {{ echo '\"executable\":\"target/debug/x\"'; exit; }}\n\
-         [ \"$2\" != --no-run ] || exit ${{NODE:-0}}\n\
+         case $* in *--list*) printf %s \"${{LISTED-it_works: test}}\"; exit ${{LISTING:-0}};; esac\n\
          echo \"$*;\" >>\"$0.args\"\ncase $* in *unoptimised*) exit ${{FAIL:-0}};; esac\n",
         env!("CARGO")
     );
@@ -103,19 +105,62 @@ fn a_stages_own_tests_are_skipped_after_an_unfinished_run_or_ctrl_c() {
 }
 
 #[test]
-fn a_stage_with_only_rule_tests_is_assessed_without_building_other_tests() {
+fn tests_run_only_if_cargo_lists_some_or_cannot_build_them() {
     let folder = workspace();
-    folder.shell("rm -r mine/tests/all").succeeds();
-    folder.write("mine/tests/rules.rs", "#[test]\nfn no_rule_is_broken() {}\n");
-    folder.shell("make test MODULE=mine").succeeds();
+    let printed = folder.shell("LISTED= make test MODULE=mine").succeeds();
+    assert!(printed.ends_with("Summary:\n  passed   the challenge of mine\n"), "{printed}");
     assert_eq!(calls(&folder), "");
 
-    for file in ["mine/src/lib.rs", "mine/tests/rules.rs", "mine/tests/challenge.rs"] {
-        folder.shell(&format!("git checkout mine/src && echo '#[test]' >>{file}")).succeeds();
-        folder.shell("make test MODULE=mine").succeeds();
-        assert_eq!(calls(&folder), OWN_TESTS, "{file}");
-        folder.write("mine/tests/rules.rs", "#[test]\n");
+    folder.shell("LISTED= LISTING=101 make test MODULE=mine").succeeds();
+    assert_eq!(calls(&folder), OWN_TESTS, "running them shows why they don't compile");
+}
+
+/// Uses the real cargo, and a program that does nothing instead of a simulation.
+#[test]
+fn a_failing_doctest_or_a_missing_main_function_fails_make_test() {
+    let folder = Folder::with_makefile();
+    folder.shell("rm -r bin target/debug").succeeds();
+    folder.write("Cargo.toml", "[workspace]\nresolver = '3'\nmembers = ['echo', 'workbench']\n");
+    let workbench = "[package]\nname = 'workbench'\nedition = '2024'\n[features]\nallocator = []\n";
+    folder.write("workbench/Cargo.toml", workbench);
+    folder.write("workbench/src/lib.rs", "");
+    folder.write("echo/examples/simulate-echo.rs", "fn main() {}\n");
+    folder.write("echo/src/main.rs", "fn main() {}\n");
+    let printed = folder.shell("make test MODULE=echo").succeeds();
+    assert!(!printed.contains("the tests of") && !printed.contains("0 tests"), "{printed}");
+
+    folder.write("echo/src/lib.rs", "//! ```\n//! assert_eq!(1, 2);\n//! ```\n");
+    let summary = "  passed   the challenge of echo\n  FAILED   the tests of echo\n";
+    assert_contains(&folder.shell("make test MODULE=echo").fails(), summary);
+
+    folder.write("echo/src/main.rs", "//! No main.\n");
+    assert_contains(
+        &folder.shell("make test MODULE=echo").fails(),
+        "  FAILED   echo does not compile",
+    );
+}
+
+#[test]
+fn a_missing_verdict_is_no_failure_and_hides_none() {
+    let folder = workspace();
+    for status in [2, 5] {
+        folder.program(SIMULATION, &format!("#!/bin/sh\nexit {status}\n"));
+        let printed = folder.shell("make test MODULE=mine").fails();
+        assert_contains(&printed, "  UNKNOWN  the challenge of mine has no verdict");
+        assert!(!printed.contains("FAILED") && printed.ends_with("Error 2\n"), "{printed}");
+        assert!(folder.shell("FAIL=101 make test").fails().ends_with("Error 1\n"));
     }
+}
+
+#[test]
+fn after_ctrl_c_make_test_waits_for_the_running_program_and_starts_no_other() {
+    let folder = workspace();
+    // The second signal can be sent only if the parent has survived the first.
+    let script = "#!/bin/sh\nkill -INT $PPID && sleep 0.1 && kill -INT $PPID && touch ended\n";
+    folder.program(SIMULATION, script);
+    assert_contains(&folder.shell("make test MODULE=mine").fails(), "Error 130");
+    assert!(folder.path("ended").exists());
+    assert_eq!(calls(&folder), "");
 }
 
 #[test]

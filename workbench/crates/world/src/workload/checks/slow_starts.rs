@@ -53,7 +53,8 @@ impl SlowStarts {
                 unanswered.swap_remove(&*line.src);
             }
         })?;
-        let stays_down = |node: &str| kills.iter().any(|kill| kill.node == node && kill.until.is_none());
+        let stays_down =
+            |node: &str| kills.iter().any(|kill| kill.node == node && kill.until.is_none());
         interrupted.extend(unanswered.into_values().filter(|init| stays_down(&init.node)));
 
         let killed_before_init_ok = interrupted.len();
