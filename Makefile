@@ -5,6 +5,9 @@
 
 CARGO ?= cargo
 
+# With -j, these name make's jobserver, which a recipe can't reach. Every call of cargo would warn about that.
+unexport MAKEFLAGS MFLAGS
+
 .PHONY: short_help help run simulate sweep shrink compare watch lab debug progress report diff new remove prune build \
 	test test-changed test-all test-rest test-browser lint book site book-serve bench bench-sweeps fuzz soak \
 	dist maelstrom clean no_variables
@@ -32,8 +35,7 @@ build: no_variables
 
 # Runs the quick tests, including the snapshot tests, and checks that your own stages meet their challenges.
 test:
-	@$(reject_stray_word)$(reject_undefined_name)$(check_variables)
-	@$(run_tests) $(tested_subject) $(make_call) $(if $(filter FLAGS,$(typed_names)),$(FLAGS))
+	@$(reject_stray_word)$(reject_undefined_name)$(forward) $(if $(filter FLAGS,$(typed_names)),$(FLAGS))
 
 book: no_variables
 	@sh workbench/scripts/check-links.sh

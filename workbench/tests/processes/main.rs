@@ -14,6 +14,7 @@ mod claims;
 mod command;
 mod convergence;
 mod delays;
+mod destructors;
 mod disks;
 mod elsewhere;
 mod ends;
@@ -95,6 +96,7 @@ fn main() -> ExitCode {
         signals::tests(),
         simulated::tests(),
         statics::tests(),
+        destructors::tests(),
         unsimulated::tests(),
         delays::tests(),
         watch::tests(),

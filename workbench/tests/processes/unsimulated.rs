@@ -6,6 +6,7 @@
 use std::collections::HashSet;
 use std::hint::black_box;
 use std::process::ExitCode;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use std::{fmt, fs, io, thread};
 
@@ -18,7 +19,9 @@ use crate::simulated::{RUN_AS_SIMULATION, scenario_of, simulation};
 crate::tests![
     without_interception_an_invalid_verdict_mentions_the_real_clock,
     an_existing_file_that_a_node_renames_is_kept,
+    a_set_up_that_works_only_once_in_a_process_leaves_no_verdict,
     a_node_that_ends_the_process_is_explained_in_every_command,
+    a_search_that_a_node_ends_prints_the_command_for_that_run,
     a_simulated_node_has_as_much_stack_as_a_real_one,
     a_node_that_hangs_while_it_holds_stderr_is_reported,
     every_command_says_where_to_debug_a_runaway,
@@ -76,13 +79,19 @@ impl Handler for UsesSystem {
 
     fn init(node: Node) -> UsesSystem {
         let what = std::env::var(RUN_AS_SIMULATION).expect("a name").replace("uses:", "");
+        match what.as_str() {
+            "logger" => assert!(is_first_in_process(), "SetLoggerError(())"),
+            "global-hook" => assert!(is_first_in_process(), "a hook is already installed"),
+            "broken-init" => panic!("no luck"),
+            _ => {}
+        }
         UsesSystem { what, node, started: tokio::time::Instant::now() }
     }
 
     async fn handle(&self, request: Value) -> Result<Value> {
         let mut id = json!(0);
         match self.what.as_str() {
-            "std" => id = id_from_the_standard_library(),
+            "std" | "logger" | "global-hook" => id = id_from_the_standard_library(),
             "instant" => {
                 let start = Instant::now();
                 tokio::time::sleep(Duration::from_secs(1)).await;
@@ -99,7 +108,15 @@ impl Handler for UsesSystem {
             "late-clock" if self.started.elapsed() > Duration::from_secs(9) => {
                 id = tokio::spawn(async { id_from_the_standard_library() }).await.expect("a task");
             }
-            "late-clock" => id = json!(self.node.random_range(0..u32::MAX)),
+            "late-task" if self.started.elapsed() > Duration::from_secs(9) => {
+                let node = self.node.clone();
+                tokio::spawn(async move {
+                    tokio::time::sleep(Duration::from_secs(1)).await;
+                    node.send("n0", &json!({"type": "noise", "in_reply_to": 0}));
+                });
+                id = json!(self.node.random_range(0..u32::MAX));
+            }
+            "late-clock" | "late-task" => id = json!(self.node.random_range(0..u32::MAX)),
             "pid" => id = json!(std::process::id()),
             "stderr" => eprintln!("debugging"),
             "stray-stderr" => tokio::spawn(async { eprintln!("debugging") }).await.expect("a task"),
@@ -144,6 +161,12 @@ impl Handler for UsesSystem {
     }
 }
 
+/// Imitates a library that can be set up only once in a process.
+fn is_first_in_process() -> bool {
+    static IS_SET_UP: AtomicBool = AtomicBool::new(false);
+    !IS_SET_UP.swap(true, Ordering::Relaxed)
+}
+
 /// Lets `create` make a file in a temporary folder, and then renames the folder to `snap`.
 fn snapshot(create: impl FnOnce(&str) -> io::Result<()>) -> io::Result<()> {
     fs::create_dir("snap.tmp")?;
@@ -160,7 +183,7 @@ fn replace_a_snapshot_with(file: &str) -> io::Result<()> {
 }
 
 /// Uses at least this much of the stack.
-fn fill_stack(kibibytes: usize) {
+pub fn fill_stack(kibibytes: usize) {
     let mut frame = [0_u8; 1024];
     black_box(&mut frame);
     if kibibytes > 1 {
@@ -341,6 +364,19 @@ fn an_existing_file_that_a_node_renames_is_kept() {
     assert!(launcher.run().store.with_file_name("backup").exists());
 }
 
+fn a_set_up_that_works_only_once_in_a_process_leaves_no_verdict() {
+    for (what, advice) in [("logger", "Call try_init()"), ("global-hook", "set up only once")] {
+        for command in ["test", "sweep --seeds 2", "shrink"] {
+            let finished = using(what, &format!("{command} {IDS}")).run();
+            let output = output(&finished);
+            assert_eq!(finished.code, Some(255), "{output}");
+            assert!(output.contains(advice), "{output}");
+            assert!(!output.contains("The run failed") && !output.contains("Failed"), "{output}");
+        }
+    }
+    using("broken-init", &format!("test {IDS}")).run().fails(255, &["no luck", "The run failed"]);
+}
+
 fn a_node_that_ends_the_process_is_explained_in_every_command() {
     if runner::system::skip_without_interception() {
         return;
@@ -365,6 +401,27 @@ fn a_node_that_ends_the_process_is_explained_in_every_command() {
         }
         let trial = output(&using(what, &format!("sweep {IDS} --faults kill")).run());
         assert!(trial.contains(cause) && !trial.contains("The seed was"), "{trial}");
+    }
+}
+
+fn a_search_that_a_node_ends_prints_the_command_for_that_run() {
+    if runner::system::skip_without_interception() {
+        return;
+    }
+    let in_trial = "sweep -w unique-ids --faults kill --seed 5";
+    for what in ["recursion", "exit"] {
+        for search in ["sweep -w echo --seeds 1 --seed 5", "shrink -w echo --seed 5", in_trial] {
+            let make = ["--reproduce-with", "make simulate MODULE=mine DRAW=yes"];
+            let stderr = using(what, search).with(|command, _| command.args(make)).run().stderr;
+            assert!(
+                stderr.ends_with("\n  make simulate MODULE=mine DRAW=yes SEED=5\n"),
+                "{stderr}"
+            );
+        }
+        let stderr = using(what, "sweep -w echo --seeds 8").run().stderr;
+        let seed = runner::system::fatal_seed(&stderr, 0).expect("a seed");
+        assert!(stderr.ends_with(&format!(" --draw --seed {seed}\n")), "{stderr}");
+        assert_eq!(stderr.matches("The seed was").count(), 1, "{stderr}");
     }
 }
 

@@ -7,10 +7,14 @@
 
 use std::fmt::Arguments;
 use std::io::Write;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 const KEPT_BYTES: usize = 1024;
 const BEFORE_SEED: &str = "The seed was ";
 const IN_TRIAL: &str = "This happened in a trial of the server, before the run.";
+const AFTER_DROP: &str = "\nNo verdict. A simulation drops a node after a kill and after the run, but a real\n\
+                          run doesn't depend on Drop. Change that Drop, or use `make run`.\n";
 
 /// The seed of the run that ended another process, according to that process's stderr.
 ///
@@ -30,6 +34,34 @@ pub enum Purpose {
     Run(u64),
     /// A test of the server that happens before the run, such as the test in `virtual_time::state_leak`.
     Trial,
+}
+
+/// The command that reproduces a simulation. Its text is prepared in advance, because a signal handler can't format it.
+pub struct Reproduction {
+    /// The command, with [`Reproduction::ANY_SEED`] in place of the seed.
+    pub command: String,
+    /// The seed that stands in for a trial, as in [`fatal_seed`].
+    pub first_seed: u64,
+}
+
+impl Reproduction {
+    /// The placeholder for the seed.
+    pub const ANY_SEED: &str = "@seed@";
+
+    pub(super) fn print(&self, purpose: Purpose) {
+        let seed = match purpose {
+            Purpose::Run(seed) => seed,
+            Purpose::Trial => self.first_seed,
+        };
+        print_without_lock(b"\nTo reproduce it:\n  ");
+        for (index, part) in self.command.split(Reproduction::ANY_SEED).enumerate() {
+            if index > 0 {
+                print_short(format_args!("{seed}"));
+            }
+            print_without_lock(part.as_bytes());
+        }
+        print_without_lock(b"\n");
+    }
 }
 
 /// The last bytes of the nodes' stderr output, which was intercepted instead of printed.
@@ -64,19 +96,21 @@ impl DiscardedStderr {
 
     /// Prints the kept text, followed by a message that starts with "A simulated node {what}".
     pub fn print_with(&self, purpose: Purpose, what: Arguments) {
-        let mut buffer = [0; 200];
-        let mut rest = &mut buffer[..];
-        let _ = write!(
-            rest,
-            "\nA simulated node {what}, which ends every simulation.\n\nThe run failed. "
-        );
-        let _ = match purpose {
-            Purpose::Run(seed) => writeln!(rest, "{BEFORE_SEED}{seed}."),
-            Purpose::Trial => writeln!(rest, "{IN_TRIAL}"),
-        };
-        let unused = rest.len();
         self.print();
-        print_without_lock(&buffer[..buffer.len() - unused]);
+        print_short(format_args!(
+            "\nA simulated node {what}, which ends every simulation.\n\nThe run failed. "
+        ));
+        match purpose {
+            Purpose::Run(seed) => print_short(format_args!("{BEFORE_SEED}{seed}.\n")),
+            Purpose::Trial => print_short(format_args!("{IN_TRIAL}\n")),
+        }
+    }
+
+    /// Like [`Self::print_with`], but a destructor has ended the program. That proves no fault.
+    pub fn print_for_drop(&self, what: Arguments) {
+        self.print();
+        print_short(format_args!("\nA server's Drop {what}, which ends every simulation.\n"));
+        print_without_lock(AFTER_DROP.as_bytes());
     }
 
     /// Prints the kept text.
@@ -85,6 +119,25 @@ impl DiscardedStderr {
         print_without_lock(start.as_bytes());
         print_without_lock(&self.bytes[..self.length]);
     }
+}
+
+/// In a sweep, several threads can end the process at once. This lets only the first continue, so that their messages don't
+/// mix, and none is cut short.
+pub(super) fn wait_for_turn() {
+    static IS_ENDING: AtomicBool = AtomicBool::new(false);
+    if IS_ENDING.swap(true, Ordering::Relaxed) {
+        // The limit matters only if the first thread is stuck, or is this thread.
+        std::thread::sleep(Duration::from_secs(2));
+    }
+}
+
+/// Prints a line or two without allocating.
+fn print_short(text: Arguments) {
+    let mut buffer = [0; 200];
+    let mut rest = &mut buffer[..];
+    let _ = rest.write_fmt(text);
+    let unused = rest.len();
+    print_without_lock(&buffer[..buffer.len() - unused]);
 }
 
 /// Writes to stderr in a way that is safe in a signal handler.

@@ -2,16 +2,15 @@
 
 use common::excerpt;
 use world::endpoint::Endpoint;
-use world::error::{Error, Exit, FailureCause, Moment, NodeFailure};
-use world::text::wrap;
+use world::error::{Error, Exit, FailureCause, Moment, NodeFailure, Withheld, WithheldReason};
 
 use super::EventLoop;
 use crate::cluster::recent_lines::Pending;
 use crate::cluster::{Cluster, NodeEvent, log_line};
 use crate::console::Phase;
 
-const ONE_LOGGER: &str = "Simulated nodes share one process, which can have only one logger. Call try_init() instead \
-                          of init(), and ignore its error.";
+const ONE_LOGGER: &str = "Simulated nodes and runs share one process, which can have only one logger. Call try_init() \
+                          instead of init(), and ignore its error.";
 
 /// Whether a log line is the panic with which `log` or `tracing` rejects a second logger.
 fn is_second_logger(line: &str) -> bool {
@@ -121,13 +120,7 @@ impl EventLoop<'_> {
     }
 
     /// Records a line that is not a valid message. Each node's first such line is also printed to the console.
-    pub(super) fn record_invalid_line(&mut self, node: usize, mut reason: String, line: String) {
-        // An early message doesn't explain the invalid output of a node that has printed some before.
-        let is_first = self.invalid_output.first(Endpoint::Node(node)).is_none();
-        let restarted = self.reacts_to_early_message_since(node).filter(|_| is_first);
-        if restarted.is_some() {
-            reason += " (after a restart, the node received a message before init)";
-        }
+    pub(super) fn record_invalid_line(&mut self, node: usize, reason: String, line: String) {
         self.nodes[node].invalid_line.get_or_insert_with(|| format!("({reason}):\n  {line}"));
         let name = &self.settings.nodes[node];
         let mut warning = format!("{name} printed a line that is not a valid message: {reason}");
@@ -136,9 +129,6 @@ impl EventLoop<'_> {
         }
         if self.invalid_output.add(Endpoint::Node(node), self.moment, reason, line) {
             self.console.line(&warning);
-        }
-        if let Some(restarted) = restarted {
-            self.note_early_message(node, restarted, "received a message before init");
         }
     }
 
@@ -159,8 +149,13 @@ impl EventLoop<'_> {
         }
         let recent_output = self.cluster.recent_output(node);
         let mut logged = recent_output.iter().flat_map(|(_, lines)| lines);
-        if self.cluster.shares_a_process() && logged.any(|line| is_second_logger(line)) {
-            details += &format!("\n\n{}", wrap("", "", ONE_LOGGER).trim_end());
+        if self.cluster.shares_a_process()
+            && let Some(panic) = logged.find(|line| is_second_logger(line))
+        {
+            let what = format!("{} could not install its logger", &self.settings.nodes[node]);
+            let withheld = Withheld::new(WithheldReason::SharedProcess, &what, ONE_LOGGER);
+            self.failure = Some(Withheld { details: format!("  {panic}"), ..withheld }.into());
+            return;
         }
         self.failure = Some(Error::Node(Box::new(NodeFailure {
             node: self.settings.nodes[node].to_owned(),
