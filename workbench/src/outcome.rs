@@ -77,6 +77,11 @@ impl Outcome {
         }
     }
 
+    /// The outcome of a simulation whose node has ended the whole process.
+    pub fn of_abort() -> Outcome {
+        Outcome::new(None, Some(IncidentKind::Exit))
+    }
+
     /// Whether this is [`Outcome::Failed`].
     pub fn is_failed(self) -> bool {
         matches!(self, Outcome::Failed(_))

@@ -62,7 +62,8 @@ impl ReportArguments {
 fn reject_unfinished(folder: &Store) -> Result<(), Error> {
     let path = folder.path().display();
     let mut text = if folder.is_sweep() && !folder.has(RUNS) {
-        format!("the sweep in {path} has no report, because it has not finished")
+        let abort = folder.abort().map(|abort| format!(":\n\n{abort}")).unwrap_or_default();
+        format!("the sweep in {path} has no report, because it has not finished{abort}")
     } else if !folder.has(RUN)
         && let Ok(run) = UnfinishedRun::read(folder)
     {

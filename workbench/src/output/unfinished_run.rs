@@ -35,7 +35,12 @@ impl UnfinishedRun {
     }
 
     pub fn read(store: &Store) -> Result<UnfinishedRun, Error> {
-        store.read(UNFINISHED, read_value)
+        let mut run: UnfinishedRun = store.read(UNFINISHED, read_value)?;
+        if let Some(abort) = store.abort() {
+            run.outcome = Outcome::of_abort();
+            run.error = Some(abort);
+        }
+        Ok(run)
     }
 
     pub fn write(&self, store: &Store) -> Result<(), Error> {

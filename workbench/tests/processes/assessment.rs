@@ -49,12 +49,8 @@ impl Answers {
         let watch = Watch::of(prepared(launcher(server, "--challenge my-stage --draw"), prepare));
         watch.wait_for_end_of_round();
 
-        let test = prepared(in_workspace(server, ""), prepare).with(|command, folder| {
-            fs::write(folder.join("built"), server).expect("a file");
-            *command = assess(folder);
-            command
-        });
-        Answers { watch: watch.end().stdout, test: test.run(), progress: progress(server, prepare) }
+        let test = assessed(server, prepare);
+        Answers { watch: watch.end().stdout, test, progress: progress(server, prepare) }
     }
 
     #[track_caller]
@@ -70,6 +66,16 @@ fn prepared(launcher: Launcher, prepare: impl Fn(&Path)) -> Launcher {
         prepare(folder);
         command
     })
+}
+
+/// What the assessment behind `make test` says about a server, after `prepare` has changed its workspace.
+pub fn assessed(server: &str, prepare: impl Fn(&Path)) -> Finished {
+    let test = prepared(in_workspace(server, ""), prepare).with(|command, folder| {
+        fs::write(folder.join("built"), server).expect("a file");
+        *command = assess(folder);
+        command
+    });
+    test.run()
 }
 
 /// The command that `make test MODULE=my-stage SEEDS=10` starts.

@@ -29,6 +29,7 @@ mod liveness;
 mod logs;
 mod nodes;
 mod outages;
+mod outcomes;
 mod programs;
 mod replies;
 mod report;
@@ -90,6 +91,7 @@ fn main() -> ExitCode {
         shrinks::tests(),
         sweeps::tests(),
         withheld::tests(),
+        outcomes::tests(),
         watch_program::tests(),
         good_runs::tests(),
         convergence::tests(),

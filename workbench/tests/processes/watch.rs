@@ -560,7 +560,7 @@ fn a_round_stops_at_its_first_failing_seed() {
 
 fn a_stall_is_shown_once_and_not_run_again() {
     let watch = Watch::start("stalls");
-    let state = watch.wait_for("invalid");
+    let state = watch.wait_for("none");
     assert_in_order(state["text"].as_str().expect("the error"), &["a blocking call"]);
     assert_eq!(fs::read_to_string(watch.folder.join("commands")).expect("a file"), "outcomes\n");
     let stdout = watch.end().stdout;
@@ -755,6 +755,8 @@ fn a_save_during_a_build_cancels_the_build() {
     assert_eq!(pids.len(), 3 + 2);
     let finished = watch.end();
     wait_until("the end of all builds", || pids.iter().all(|&pid| is_gone(pid)).then_some(()));
+    let cleaned = fs::read_to_string(finished.folder.path().join("cleaned.pids"));
+    assert_eq!(cleaned.expect("a file").lines().count(), 2, "each build may clean up");
     assert_eq!(finished.stdout.matches("All runs are valid").count(), 1, "{}", finished.stdout);
     assert!(!finished.stdout.contains("Invalid"), "{}", finished.stdout);
 }

@@ -175,6 +175,11 @@ pub(crate) struct RunFolder {
 }
 
 impl RunFolder {
+    /// See [`Store::record_abort`].
+    pub fn record_abort(&self) -> Result<(), Error> {
+        self.path.as_deref().map_or(Ok(()), |path| Store::folder(path).record_abort())
+    }
+
     /// Prints the error that has kept the run from finishing, and stores it for the index and for `workbench report`.
     pub fn abandon(&self, error: &Error) -> RunExit {
         let exit = RunExit::without_verdict(error, self.seed);

@@ -117,6 +117,7 @@ fn test(program: Program, mut options: Options, terminal: Terminal) -> Result<u8
     let console = Arc::new(Console::without_progress(terminal));
     let prepared = PreparedRun::new(&options, console.clone());
     let folder = prepared.folder();
+    folder.record_abort()?;
     let observed = console.clone();
     let status = Arc::new(StatusLine::plain(move || progress(seed, observed.position())));
     let simulation = Simulation {

@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use runner::console::Terminal;
+use runner::system::fatal_sentence;
 use tokio::process::Command;
 use workbench_make::build::{Build, Profile, simulation_of};
 use workbench_make::own_stage::{UNTESTED_RULES_NOTE, rule_test_command, touch_replaced_files};
@@ -39,6 +40,9 @@ pub struct StageProgram {
     pub terminal: Terminal,
 }
 
+/// A sentence that says how a node has ended the program, and then the node's last output.
+pub struct Abort(pub String);
+
 impl StageProgram {
     /// If no path is given, the executable is expected in cargo's default folder.
     pub fn of(stage: String, simulate: Option<PathBuf>, terminal: Terminal) -> StageProgram {
@@ -62,14 +66,19 @@ impl StageProgram {
         cargo::run(&mut build.command(&["--color", colour]).into(), &show).await
     }
 
-    /// Passes the program a [`Question`](crate::lab::Question) from the lab's web page. Returns the JSON answer.
+    /// Passes the program a [`Question`](crate::lab::Question) from the lab's web page. Returns the JSON answer, or
+    /// else how a node has ended the program.
     ///
     /// Fails with [`Error::Usage`] if the question is invalid, and with another error if the run does not finish.
-    pub async fn ask(&self, question: &[u8]) -> Result<String, Error> {
+    pub async fn ask(&self, question: &[u8]) -> Result<Result<String, Abort>, Error> {
         const LAST_LINES: usize = 5;
         let Finished { status, stdout, stderr } =
             child::run_with_input(Command::new(&self.simulate).arg("lab"), question).await?;
         let why = match stdout.trim() {
+            _ if status.success() => return Ok(Ok(stdout)),
+            _ if let Some((before, sentence)) = fatal_sentence(&stderr) => {
+                return Ok(Err(Abort(format!("{sentence}\n{}", before.trim()))));
+            }
             "" => {
                 let lines: Vec<&str> = stderr.lines().collect();
                 format!(
@@ -77,7 +86,6 @@ impl StageProgram {
                     lines[lines.len().saturating_sub(LAST_LINES)..].join("\n")
                 )
             }
-            _ if status.success() => return Ok(stdout),
             why if status.code() == Some(WRONG_ARGUMENTS.into()) => {
                 return Err(Error::Usage(why.into()));
             }

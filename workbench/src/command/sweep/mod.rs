@@ -103,10 +103,13 @@ pub(super) fn sweep(
     options.without_effect().iter().chain(&note).for_each(|note| print_stderr(note));
 
     let start = Instant::now();
-    let sweep = Sweep::of_nodes(nodes, options, seeds.clone(), limits.jobs.limit())?;
     let store = Store::create_sweep(&options.store)?;
+    if let Nodes::Simulated(_) = nodes {
+        store.record_abort()?;
+    }
     let mut example = SweepExample::new(nodes, node, options, &store);
     let collector = Collector::new(nodes, &seeds, limits.fail_fast, &store, &mut example)?;
+    let sweep = Sweep::of_nodes(nodes, options, seeds.clone(), limits.jobs.limit())?;
     let tally = collector.collect(sweep, &mut interrupt)?;
 
     let (valid, other) = tally.counts();

@@ -148,9 +148,9 @@ class Board {
   }
 
   /** Shows why there is no run. */
-  showFailure(error) {
+  showFailure(error, kind = "none") {
     const [headline, ...details] = error.trim().split("\n");
-    const verdict = { kind: "none", points: [headline], details: details.join("\n").trim() };
+    const verdict = { kind, points: [headline], details: details.join("\n").trim() };
     this.onViolation = undefined;
     this.root.classList.add("lab-empty");
     this.verdict.show({ promise: "", verdict });

@@ -138,6 +138,9 @@ fn run(store: &Store) -> Result<IndexRow, Unreadable> {
 }
 
 fn sweep(store: &Store) -> Result<IndexRow, Unreadable> {
+    if let Some(abort) = store.abort() {
+        return Err((VerdictSign::of(Outcome::of_abort()), abort));
+    }
     let info = SweepInfo::read(store)
         .map_err(|error| unreadable(&error, "It is still running, or was killed."))?;
     let sign = VerdictSign::of(info.numbers.outcome());

@@ -6,15 +6,28 @@
 //! can be called from a signal handler, or after memory has run out.
 
 use std::fmt::Arguments;
+use std::fs::File;
 use std::io::Write;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use rustix::fd::AsFd;
+
 const KEPT_BYTES: usize = 1024;
+const SUBJECT: &str = "A simulated node";
 const BEFORE_SEED: &str = "The seed was ";
 const IN_TRIAL: &str = "This happened in a trial of the server, before the run.";
 const AFTER_DROP: &str = "\nNo verdict. A simulation drops a node after a kill and after the run, but a real\n\
                           run doesn't depend on Drop. Change that Drop, or use `make run`.\n";
+
+static ABORT_RECORD: OnceLock<File> = OnceLock::new();
+
+/// If a node ends this process, writes a sentence about that to `file`. A command stores at most one run or sweep, so
+/// later calls have no effect.
+pub fn record_abort_in(file: File) {
+    ABORT_RECORD.get_or_init(|| file);
+}
 
 /// The seed of the run that ended another process, according to that process's stderr.
 ///
@@ -25,6 +38,13 @@ pub fn fatal_seed(stderr: &str, first_seed: u64) -> Option<u64> {
     }
     let (_, rest) = stderr.rsplit_once(BEFORE_SEED)?;
     rest.split_once('.')?.0.parse().ok()
+}
+
+/// Finds the sentence that says how a node has ended another process, in that process's stderr. Returns the text before
+/// the sentence, and the sentence.
+pub fn fatal_sentence(stderr: &str) -> Option<(&str, &str)> {
+    let (before, rest) = stderr.split_at(stderr.rfind(SUBJECT)?);
+    Some((before, rest.lines().next()?))
 }
 
 /// What a simulation is for.
@@ -96,9 +116,12 @@ impl DiscardedStderr {
 
     /// Prints the kept text, followed by a message that starts with "A simulated node {what}".
     pub fn print_with(&self, purpose: Purpose, what: Arguments) {
+        if let Some(file) = ABORT_RECORD.get() {
+            write_short(file, format_args!("{SUBJECT} {what}.\n"));
+        }
         self.print();
         print_short(format_args!(
-            "\nA simulated node {what}, which ends every simulation.\n\nThe run failed. "
+            "\n{SUBJECT} {what}, which ends every simulation.\n\nThe run failed. "
         ));
         match purpose {
             Purpose::Run(seed) => print_short(format_args!("{BEFORE_SEED}{seed}.\n")),
@@ -133,11 +156,15 @@ pub(super) fn wait_for_turn() {
 
 /// Prints a line or two without allocating.
 fn print_short(text: Arguments) {
+    write_short(rustix::stdio::stderr(), text);
+}
+
+fn write_short(file: impl AsFd, text: Arguments) {
     let mut buffer = [0; 200];
     let mut rest = &mut buffer[..];
     let _ = rest.write_fmt(text);
     let unused = rest.len();
-    print_without_lock(&buffer[..buffer.len() - unused]);
+    let _ = rustix::io::write(file, &buffer[..buffer.len() - unused]);
 }
 
 /// Writes to stderr in a way that is safe in a signal handler.

@@ -17,7 +17,7 @@ use world::plan::scenario::ScenarioFile;
 use self::experiment_store::ExperimentStore;
 use self::reruns::{Rerun, news};
 use crate::command::subprocess::runtime::block_on;
-use crate::command::subprocess::stage_program::StageProgram;
+use crate::command::subprocess::stage_program::{Abort, StageProgram};
 use crate::http::{HttpResponse, LocalServer};
 use crate::lab::Experiment;
 use crate::options::Options;
@@ -67,17 +67,18 @@ impl Lab {
     pub fn attach(self: &Arc<Lab>, server: LocalServer) -> LocalServer {
         let route = |handle: fn(&Lab, &[u8]) -> Result<String, Error>| {
             let lab = self.clone();
-            move |body: &[u8]| match handle(&lab, body) {
-                Ok(json) => {
-                    HttpResponse { status: 200, kind: "application/json", bytes: json.into() }
-                }
-                Err(Error::Usage(why)) => HttpResponse::text(400, &why),
-                Err(error) => HttpResponse::text(500, &error.to_string()),
-            }
+            move |body: &[u8]| response(handle(&lab, body))
+        };
+        let lab = self.clone();
+        let ask = move |question: &[u8]| match lab.ask(question) {
+            Ok(Ok(json)) => response(Ok(json)),
+            // The page shows this status as a failure, and 500 as a run without a verdict.
+            Ok(Err(Abort(how))) => HttpResponse::text(422, &how),
+            Err(error) => response(Err(error)),
         };
         server
             .on_post("/lab/state", route(|lab, _| Ok(json!(*lab.state.lock()).to_string())))
-            .on_post("/lab/ask", route(Lab::ask))
+            .on_post("/lab/ask", ask)
             .on_post("/lab/read", route(Lab::read))
             .on_post("/lab/save", route(Lab::save))
     }
@@ -97,7 +98,7 @@ impl Lab {
         state.news.clone()
     }
 
-    fn ask(&self, question: &[u8]) -> Result<String, Error> {
+    fn ask(&self, question: &[u8]) -> Result<Result<String, Abort>, Error> {
         block_on(async {
             let _permit = self.processes.acquire().await;
             self.program.ask(question).await
@@ -121,6 +122,14 @@ impl Lab {
         state.saved.push(rerun);
         state.news = None;
         Ok(json!(words).to_string())
+    }
+}
+
+fn response(answer: Result<String, Error>) -> HttpResponse {
+    match answer {
+        Ok(json) => HttpResponse { status: 200, kind: "application/json", bytes: json.into() },
+        Err(Error::Usage(why)) => HttpResponse::text(400, &why),
+        Err(error) => HttpResponse::text(500, &error.to_string()),
     }
 }
 

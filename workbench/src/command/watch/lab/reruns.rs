@@ -7,8 +7,10 @@ use world::plan::scenario::ScenarioFile;
 use world::text::counted;
 
 use super::experiment_store::ExperimentStore;
-use crate::command::subprocess::stage_program::StageProgram;
+use crate::command::subprocess::stage_program::{Abort, StageProgram};
 use crate::lab::{Experiment, LabVerdict, Question};
+use crate::outcome::Outcome;
+use crate::report::verdict_sign::VerdictSign;
 
 /// A saved experiment and its current verdict.
 #[derive(Debug, Serialize)]
@@ -25,14 +27,15 @@ impl Rerun {
         let experiment = read.as_ref().ok().cloned();
         let judged = async {
             let question = json!(Question::Judge(read?)).to_string();
-            serde_json::from_str(&program.ask(question.as_bytes()).await?)
-                .map_err(|error| Error::Usage(format!("the lab cannot read this verdict: {error}")))
+            match program.ask(question.as_bytes()).await? {
+                Ok(json) => serde_json::from_str(&json).map_err(|error| {
+                    Error::Usage(format!("the lab cannot read this verdict: {error}"))
+                }),
+                Err(Abort(how)) => Ok(without_run(Outcome::of_abort(), how)),
+            }
         };
-        let verdict = judged.await.unwrap_or_else(|error: Error| LabVerdict {
-            kind: "none".into(),
-            points: vec![error.to_string()],
-            details: String::new(),
-        });
+        let verdict =
+            judged.await.unwrap_or_else(|error| without_run((&error).into(), error.to_string()));
         Rerun { name, experiment, verdict }
     }
 
@@ -43,6 +46,11 @@ impl Rerun {
             kind => kind,
         }
     }
+}
+
+fn without_run(outcome: Outcome, why: String) -> LabVerdict {
+    let kind = VerdictSign::of(outcome).class.to_owned();
+    LabVerdict { kind, points: vec![why], details: String::new() }
 }
 
 /// A summary such as `3 of 4 experiments end as before; late-copy is now valid.` Returns `None` if `now` is empty.
