@@ -50,6 +50,7 @@ pub fn simulate(name: &str) -> ExitCode {
         "sleeps" => workbench::simulate::<Sleeps>(),
         "passes-as-the-example" => workbench::simulate::<PassesAsTheExample>(),
         "claims" => crate::claims::simulate(),
+        "lists-in-memory" => workbench::simulate::<crate::outcomes::ListsInMemory>(),
         "counts-in-lin-kv" => workbench::simulate::<Counts>(),
         "static:tickets" => statics::simulate_tickets(),
         _ if name.starts_with("static:") => statics::simulate(),

@@ -1,15 +1,17 @@
 //! Every command and every page shows the same outcome, however a run ends.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
+use common::{Handler, Mutex, Node};
 use libtest_mimic::Trial;
 use scraper::{Html, Selector};
 use serde_json::{Value as Json, json};
 
 use self::Shown::{Failed, Passed, Undecided};
 use crate::assessment::assessed;
-use crate::harness::{Finished, workbench};
+use crate::harness::Finished;
 use crate::simulated::{RUN_AS_SIMULATION, simulation};
 use crate::watch::{Watch, launcher};
 
@@ -33,8 +35,8 @@ struct Ending {
 const BROADCAST: &str = "-w broadcast --node-count 2 --time-limit 2";
 const IDS: &str = "-w unique-ids --node-count 2 --time-limit 2";
 /// The check of the disks is inconclusive for a server that has none.
-const IDS_WITH_DISKS: &str =
-    "-w unique-ids --node-count 3 --time-limit 2 --liveness 2 --max-disk-overhead 100";
+const DISKS: &str =
+    "-w txn-list-append --node-count 1 --time-limit 2 --liveness 2 --max-disk-overhead 100";
 
 #[rustfmt::skip]
 const ENDINGS: [Ending; 7] = [
@@ -42,10 +44,35 @@ const ENDINGS: [Ending; 7] = [
     Ending { name: "invalid", server: "silent", flags: BROADCAST, expected: Failed },
     Ending { name: "failed_set_up", server: "counts-in-lin-kv", flags: BROADCAST, expected: Failed },
     Ending { name: "abort", server: "uses:exit", flags: "-w echo --node-count 1 --time-limit 2", expected: Failed },
-    Ending { name: "unknown", server: "uses:deep-recursion", flags: IDS_WITH_DISKS, expected: Undecided },
+    Ending { name: "unknown", server: "lists-in-memory", flags: DISKS, expected: Undecided },
     Ending { name: "runaway", server: "stalls", flags: BROADCAST, expected: Undecided },
     Ending { name: "withheld", server: "uses:thread", flags: IDS, expected: Undecided },
 ];
+
+/// A correct server for `txn-list-append` on one node, as long as it isn't killed.
+pub struct ListsInMemory(Mutex<BTreeMap<String, Vec<Json>>>);
+
+impl Handler for ListsInMemory {
+    type Request = Json;
+    type Response = Json;
+
+    fn init(_: Node) -> Self {
+        ListsInMemory(Mutex::default())
+    }
+
+    async fn handle(&self, mut request: Json) -> common::Result<Json> {
+        let mut lists = self.0.lock();
+        for step in request["txn"].as_array_mut().expect("a transaction") {
+            let list = lists.entry(step[1].to_string()).or_default();
+            if step[0] == "append" {
+                list.push(step[2].clone());
+            } else {
+                step[2] = json!(list);
+            }
+        }
+        Ok(json!({"type": "txn_ok", "txn": request["txn"]}))
+    }
+}
 
 pub fn tests() -> Vec<Trial> {
     let trial = |ending: Ending| {
@@ -62,9 +89,7 @@ fn everything_shows_one_outcome(ending: Ending) {
         return;
     }
     let (run, sweep) = (ending.run("test --seed 1"), ending.run("sweep --seeds 2"));
-    let scenario = fs::read_to_string(run.store.join("current/scenario.toml"))
-        .or_else(|_| fs::read_to_string(run.store.join("latest/scenario.toml")))
-        .expect("the run's scenario");
+    let scenario = run.text("scenario.toml");
 
     let mut shown = vec![("terminal", in_terminal(&run)), ("sweep", in_summary(&sweep))];
     shown.extend(on_pages(&run, "the run's row", "the run's report"));
@@ -141,7 +166,8 @@ fn on_pages(
     report_name: &'static str,
 ) -> Vec<(&'static str, Shown)> {
     let folder = workbench::store::newest(&command.store).expect("a folder");
-    workbench(&["report".as_ref(), folder.path().as_ref()]);
+    // After an abort, only the next command can update the index.
+    workbench::report::index::write_index(&command.store).expect("an index");
 
     let class = |page: &Path, selector: &str| {
         let page = Html::parse_document(&fs::read_to_string(page).ok()?);
