@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use world::checker::{Finding, Verdict};
 use world::text::{escape_control, wrap};
-use world::workload::{Explanation, Paragraph, Results};
+use world::workload::{Explanation, Results};
 
 use crate::outcome::Outcome;
 use crate::output::panics::not_yet_shown;
@@ -11,7 +11,7 @@ use crate::output::repetition::ShownText;
 use crate::output::rows::Rows;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::summary::mistake_entries;
-use crate::report::page::verdict::{VerdictWords, points};
+use crate::report::page::verdict::VerdictWords;
 use crate::report::story::{is_small, story_of};
 use crate::report::violation::crash;
 use crate::run::FinishedRun;
@@ -58,7 +58,7 @@ impl Diagnosis {
         clues.extend(results.map(mistake_entries));
         clues.extend(unnoticed_mistakes(info, &panics, &rejections));
 
-        let problem = paragraph.map_or_else(|| first_problem(run), |first| statement(run, &first));
+        let problem = VerdictWords::new(info, results, explanation).headline;
         Diagnosis {
             outcome: info.outcome,
             problem: escape_control(&problem).into_owned(),
@@ -83,20 +83,6 @@ impl Diagnosis {
 
 fn is_decided_by(run: &FinishedRun, finding: Finding) -> bool {
     run.results.as_ref().and_then(Results::deciding_finding) == Some(finding)
-}
-
-/// What the `paragraph` that explains a violation says has gone wrong.
-fn statement(run: &FinishedRun, paragraph: &Paragraph) -> String {
-    // The paragraph says that a request has failed, which the challenge may allow.
-    if is_decided_by(run, Finding::MALFORMED_REPLIES) {
-        return first_problem(run);
-    }
-    paragraph.problem().to_owned()
-}
-
-fn first_problem(run: &FinishedRun) -> String {
-    let first = run.results.as_ref().and_then(|results| points(results).into_iter().next());
-    first.unwrap_or_else(|| VerdictWords::new(&run.info, run.results.as_ref()).headline)
 }
 
 /// The run's story, unless single events can't explain the failure.

@@ -5,7 +5,6 @@
 //!
 //! The web page (see `page/`) sends a [`Question`] for each click. `make watch` forwards it to the stage's simulator.
 
-mod conflict;
 mod experiment;
 mod limits;
 mod promise;

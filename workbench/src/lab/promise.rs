@@ -4,9 +4,8 @@ use clap::ValueEnum;
 use world::checker::{Availability, Finding, Guarantee};
 use world::record::membership::MembershipHistory;
 use world::text::joined;
-use world::workload::Results;
+use world::workload::{ConflictWords, Results};
 
-use super::conflict::ConflictWords;
 use crate::options::Options;
 use crate::outcome::{Fault, Outcome};
 use crate::run::FinishedRun;

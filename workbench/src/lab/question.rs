@@ -52,7 +52,8 @@ fn verdict(
     cluster: &Options,
 ) -> Result<LabVerdict, Error> {
     let Prepared { options, seed, .. } = experiment.prepare(cluster)?;
-    Ok(run::verdict(&finish_run(program.clone(), &options, seed)?))
+    let run = finish_run(program.clone(), &options, seed)?;
+    Ok(run::verdict(&run, &run.explain()?))
 }
 
 fn try_each(

@@ -6,16 +6,14 @@ use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
-use world::checker::Verdict;
 use world::compact::IndexMap;
 use world::error::Error;
 use world::random;
 use world::record::history::{Event, Kind};
-use world::text::{joined, listed, truncate};
+use world::text::truncate;
 use world::time::Time;
-use world::workload::explanation::{Explained, Explanation, Paragraph};
+use world::workload::explanation::{Explanation, Paragraph};
 
-use super::conflict::ConflictWords;
 use super::experiment::{Experiment, Prepared};
 use super::limits::MAX_MESSAGES;
 use super::promise::promise;
@@ -91,9 +89,6 @@ struct LabReply {
 #[derive(Debug, Serialize)]
 struct LabReason {
     heading: String,
-    /// A sentence that says what went wrong, if there is one. It can replace the verdict's headline.
-    #[serde(skip)]
-    violation: Option<String>,
     lines: Vec<String>,
     grid: Option<String>,
     value: Option<usize>,
@@ -114,18 +109,9 @@ impl LabRun {
         let mut window = MessageWindow::of(run, Window::WHOLE_RUN, MAX_MESSAGES)?
             .with_violation(run, &explanation);
         window.held = held;
-        let (mut verdict, mut why) = (verdict(run), why(run, &explanation));
-        // Use the first explanation as the headline, because the checker's headline only counts violations.
-        if run.results.as_ref().is_some_and(|all| all.guarantee_verdict() == Verdict::Invalid)
-            && let Some(first) = why.first_mut()
-            && let Some(violation) = first.violation.take()
-        {
-            first.heading = "What happened".to_owned();
-            verdict.points[0] = plain_headline(run).unwrap_or(violation);
-        }
         Ok(LabRun {
             scenario: text,
-            verdict,
+            verdict: verdict(run, &explanation),
             trace: RawValue::from_string(trace(&window)).map_err(|error| failed(error.into()))?,
             nth: positions(run, &window)?,
             promise: promise(&options, run),
@@ -136,7 +122,7 @@ impl LabRun {
             panics: panics_in_words(&run.info.panics),
             protocol_violations: protocol_violations_in_words(run),
             replies: replies(run),
-            why,
+            why: why(run, &explanation),
         })
     }
 }
@@ -171,48 +157,22 @@ fn examples(options: &Options) -> BTreeMap<&'static str, Option<Json>> {
     examples
 }
 
-pub(super) fn verdict(run: &FinishedRun) -> LabVerdict {
+pub(super) fn verdict(run: &FinishedRun, explanation: &Explanation) -> LabVerdict {
     let VerdictWords { sign, headline, mut points, details } =
-        VerdictWords::new(&run.info, run.results.as_ref());
-    points.insert(0, plain_headline(run).unwrap_or(headline));
+        VerdictWords::new(&run.info, run.results.as_ref(), explanation);
+    points.insert(0, headline);
     LabVerdict { kind: sign.class.to_owned(), points, details }
-}
-
-/// A headline that names the nodes involved, if nodes disagree or are missing values. Otherwise returns `None`.
-fn plain_headline(run: &FinishedRun) -> Option<String> {
-    let conflict = run.history.conflict().filter(|_| run.results.is_some());
-    conflict.map(|conflict| ConflictWords::of(conflict).headline).or_else(|| missing_values(run))
-}
-
-/// Returns a headline such as `n3 ends without value 0`, if the run is invalid because nodes are missing values. The
-/// report's headline only counts the missing values.
-fn missing_values(run: &FinishedRun) -> Option<String> {
-    let workload = &run.results.as_ref()?.workload;
-    let mut nodes = BTreeMap::<_, Vec<_>>::new();
-    for (node, values) in &workload.values()?.incomplete {
-        nodes.entry(values).or_default().push(node);
-    }
-    let parts = nodes.iter().map(|(values, nodes)| {
-        let verb = if nodes.len() == 1 { "ends" } else { "end" };
-        let noun = if values.len() == 1 { "value" } else { "values" };
-        format!("{} {verb} without {noun} {}", joined(nodes.iter(), "and"), listed(values.iter()))
-    });
-    let parts: Vec<String> = parts.collect();
-    let is_cause = workload.verdict() == Verdict::Invalid;
-    (is_cause && !parts.is_empty()).then(|| parts.join("; "))
 }
 
 fn why(run: &FinishedRun, explanation: &Explanation) -> Vec<LabReason> {
     let paragraphs = explanation.paragraphs(&run.info.partitions).take(EXPLAINED);
-    let reason = |(explained, paragraph): (&Explained, Paragraph)| {
-        let Paragraph { heading, statement, lines, grid, value, .. } = paragraph;
-        let (violation, lines) = match explained.reason_as().map(ConflictWords::of) {
-            Some(conflict) => (Some(conflict.headline), conflict.lines),
-            None => (statement, lines),
-        };
-        LabReason { heading, violation, lines, grid: grid.map(|grid| grid.to_string()), value }
+    let reason = |Paragraph { heading, lines, grid, value, .. }| LabReason {
+        heading,
+        lines,
+        grid: grid.map(|grid| grid.to_string()),
+        value,
     };
-    explanation.reasons.iter().zip(paragraphs).map(reason).collect()
+    paragraphs.map(reason).collect()
 }
 
 fn replies(run: &FinishedRun) -> Vec<LabReply> {

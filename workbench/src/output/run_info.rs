@@ -63,6 +63,9 @@ pub struct RunInfo {
     /// Warnings that the verdict may be misleading. Each is a sentence or two.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub caveats: Vec<String>,
+    /// See [`Explanation::kill_notes`](world::workload::Explanation::kill_notes).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub kill_notes: Vec<String>,
     /// The first panic or exception in each node's log, for the nodes that had one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub panics: Vec<LoggedError>,
@@ -111,6 +114,7 @@ impl RunInfo {
             error: ending.err().map(Error::to_string),
             incident: ending.err().and_then(Error::incident),
             caveats: vec![],
+            kill_notes: vec![],
             panics: panics_in_activity(
                 recording.history.activity().unwrap_or_default(),
                 &options.nodes,

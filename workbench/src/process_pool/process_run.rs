@@ -82,6 +82,7 @@ impl ProcessRun {
             results: self.outcome.ok(),
             journal: KeptJournal::InMemory(self.journal.into()),
         }
+        .with_kill_notes()
     }
 
     /// Like [`ProcessRun::finished`], but borrows the run.
@@ -92,6 +93,7 @@ impl ProcessRun {
             results: self.outcome.as_ref().ok().cloned(),
             journal: KeptJournal::InMemory(Cow::Borrowed(&self.journal)),
         }
+        .with_kill_notes()
     }
 
     fn info(&self) -> RunInfo {

@@ -66,7 +66,7 @@ use crate::output::tally::SmallestRun;
 use crate::report::message_window::{MessageWindow, Window};
 use crate::report::story::abridge::{Part, abridge};
 pub use crate::report::story::story;
-use crate::report::story::{Interruptions, disk_notes, story_of};
+use crate::report::story::{Interruptions, story_of};
 use crate::report::violation::FirstViolation;
 use crate::run::rejections::Rejections;
 use crate::run::{FinishedRun, check_scenario};
@@ -125,19 +125,11 @@ impl Shrunk {
 
     /// Summarises the smallest run, even if a smaller one may exist.
     pub fn summarize(&self, run: &FinishedRun) -> SmallestRun {
-        const MAX_DISK_NOTES: usize = 2;
-        /// How many messages are read to find out whether nodes use a service.
-        const SAMPLED_MESSAGES: usize = 1_000;
         let explanation = run.explain().unwrap_or_default();
-        let violation = FirstViolation::explained(&run.info, &explanation);
-        let interruptions = Interruptions::of(violation.as_ref(), &run.info, &run.history);
-        let mut why = first_paragraph(explanation, &run.info, &interruptions.outages);
+        let mut why = explanation.paragraphs(&run.info.partitions).next();
         if let Some(Paragraph { lines, .. }) = &mut why {
-            let messages = MessageWindow::of(run, Window::WHOLE_RUN, SAMPLED_MESSAGES).ok();
-            let notes = messages.zip(run.history.activity());
-            let notes = notes
-                .map(|(messages, all)| disk_notes(&messages, all, interruptions.relevant_kills()));
-            lines.extend(notes.into_iter().flatten().take(MAX_DISK_NOTES));
+            let violation = FirstViolation::explained(&run.info, &explanation);
+            let interruptions = Interruptions::of(violation.as_ref(), &run.info, &run.history);
             lines.extend(Rejections::before(run, interruptions.evidence_end).sentences());
         }
         // Always mention a panic, because it is the likeliest cause, even if the failure has no explanation.
@@ -215,27 +207,6 @@ impl Shrunk {
         }
         text + "\n\n"
     }
-}
-
-/// The explanation's first paragraph, adjusted to mention the outages that interrupted an operation.
-fn first_paragraph(
-    mut explanation: Explanation,
-    info: &RunInfo,
-    interrupting: &[&Outage],
-) -> Option<Paragraph> {
-    const MAX_ADDED: usize = 3;
-    let paragraph = explanation.paragraphs(&info.partitions).next()?;
-    let described = explanation.described_outages(&info.partitions);
-    if interrupting.iter().all(|outage| described.contains(&outage.from)) {
-        return Some(paragraph);
-    }
-    explanation
-        .outages
-        .retain(|outage| outage.meets(paragraph.at, Time::MAX) && !interrupting.contains(&outage));
-    let mut paragraph = explanation.paragraphs(&info.partitions).next()?;
-    let added = interrupting.iter().take(MAX_ADDED).map(|outage| outage.in_words());
-    paragraph.lines.extend(added);
-    Some(paragraph)
 }
 
 /// How much work a search may do. The limits don't depend on the machine's speed.

@@ -37,6 +37,7 @@ use crate::output::tolerated;
 use crate::output::unfinished_run::UnfinishedRun;
 use crate::report::REPORT;
 use crate::report::index::update_index;
+use crate::report::kill_notes::kill_notes;
 use crate::report::log_excerpt::{LOGS, RunLogs};
 use crate::report::story::store_story;
 use crate::run::rejections::Rejections;
@@ -344,6 +345,7 @@ impl EndedRun {
             run.info.caveats = host.caveats(results, store);
             self.add_caveats(&mut run);
         }
+        run.info.kill_notes = console.patiently("explaining the results", || kill_notes(&run));
         run.info.panics = console.patiently("reading the logs", || panics(store, &options.nodes));
         if let Err(error) = outcome {
             return self.conclude_without_verdict(&run, &error);

@@ -400,7 +400,7 @@ fn store_simulation<'a>(
     write_scenario(options, seed, store)?;
     let checked = check_ended(options, seed, &recording, ended);
     let outcome = outcome(&program, options, seed, checked, Isolation::Sample);
-    let run = FinishedRun::new(options, seed, recording, &outcome, journal);
+    let run = FinishedRun::new(options, seed, recording, &outcome, journal).with_kill_notes();
     conclude(&run, "", store, &Console::quiet(), |_| Ok(()))?;
     Ok(run)
 }

@@ -163,7 +163,7 @@ pub(super) fn page(
     let unfolded = paragraphs.by_ref().take(UNFOLDED).collect();
     let folded = paragraphs.collect();
 
-    let mut verdict = VerdictWords::new(info, *results);
+    let mut verdict = VerdictWords::new(info, *results, explanation);
     let clues = rejections.sentences().chain(rejections.torn_writes());
     verdict.points.extend(clues.map(|sentence| truncate(&sentence, SENTENCE)));
     verdict.points.extend(notes_on_run(info, *results));

@@ -1,8 +1,8 @@
 //! The top of the page, which says how the run ended.
 
-use world::checker::Verdict;
+use world::checker::{Finding, Verdict};
 use world::text::{counted, escape_control};
-use world::workload::Results;
+use world::workload::{Explanation, Results};
 
 use crate::outcome::{Doubt, Fault, Outcome};
 use crate::output::run_info::RunInfo;
@@ -21,7 +21,11 @@ pub struct VerdictWords {
 
 impl VerdictWords {
     /// Describes the run's outcome. `results` is `None` if the run wasn't checked.
-    pub fn new(info: &RunInfo, results: Option<&Results>) -> VerdictWords {
+    pub fn new(
+        info: &RunInfo,
+        results: Option<&Results>,
+        explanation: &Explanation,
+    ) -> VerdictWords {
         let sign = VerdictSign::of(info.outcome);
         let mut points = results.map(points).unwrap_or_default();
         let headline = match info.outcome {
@@ -29,11 +33,15 @@ impl VerdictWords {
                 let success = results.map(|results| results.workload.success(&results.stats));
                 success.unwrap_or_default()
             }
-            Outcome::Failed(Fault::Invalid) => match points.is_empty() {
-                true => "A check failed: results.json says which".to_owned(),
-                false => points.remove(0),
+            Outcome::Failed(Fault::Invalid) => match violation(info, results, explanation) {
+                Some(violation) => violation,
+                None if points.is_empty() => "A check failed: results.json says which".to_owned(),
+                None => points.remove(0),
             },
-            Outcome::Undecided(Doubt::Unknown) => "The checks were inconclusive".to_owned(),
+            Outcome::Undecided(Doubt::Unknown) if points.is_empty() => {
+                "The checks were inconclusive".to_owned()
+            }
+            Outcome::Undecided(Doubt::Unknown) => points.remove(0),
             Outcome::Failed(Fault::EndedRun) | Outcome::Undecided(Doubt::NoVerdict) => {
                 let error = info.error.as_deref().unwrap_or_default();
                 let (first, details) = error.split_once('\n').unwrap_or((error, ""));
@@ -49,8 +57,22 @@ impl VerdictWords {
     }
 }
 
+/// What the explanation says has gone wrong, if it describes the violation that made the run invalid.
+fn violation(
+    info: &RunInfo,
+    results: Option<&Results>,
+    explanation: &Explanation,
+) -> Option<String> {
+    // The explanation would say that a request has failed, which the challenge may allow.
+    if results?.deciding_finding()? == Finding::MALFORMED_REPLIES {
+        return None;
+    }
+    let paragraph = explanation.paragraphs(&info.partitions).next()?;
+    Some(escape_control(paragraph.problem()).into_owned())
+}
+
 /// One sentence for each problem, starting with the problem that made the run invalid.
-pub(crate) fn points(results: &Results) -> Vec<String> {
+fn points(results: &Results) -> Vec<String> {
     let stats = &results.stats;
     let mut points: Vec<String> = results.failure().into_iter().collect();
     let targets =

@@ -35,7 +35,7 @@ mod reconfigurations;
 pub(super) mod requests;
 mod stored;
 
-pub(crate) use activity::disk_notes;
+pub(super) use activity::disk_notes;
 pub use draft::story;
 pub(crate) use interruptions::Interruptions;
 pub(crate) use stored::{is_small, store_story, story_of};

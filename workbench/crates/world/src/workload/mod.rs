@@ -27,6 +27,7 @@ use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::time::Duration;
 
+pub use checks::conflict_words::ConflictWords;
 pub use checks::liveness::has_passed_liveness_check;
 use clap::ValueEnum;
 pub use client::{Client, ClientStep, Exchange, MalformedReply};

@@ -3,6 +3,7 @@
 
 use std::io::{self, BufRead};
 
+use super::conflict_words::ConflictWords;
 use super::{Check, Priority};
 use crate::checker::Finding;
 use crate::edn::Edn;
@@ -52,11 +53,12 @@ impl Reason for Conflict {
 
     fn in_words(&self, _: &[PartitionRecord]) -> Paragraph {
         let heading = format!("Two claims of \"{}\" differ", self.shown_key());
-        let mut paragraph = Paragraph::new(heading, self.claims[1].time);
-        for (claim, value) in self.claims.iter().zip(self.shown_values()) {
-            paragraph.line(format!("at {}, {} claimed {value}", claim.time, claim.node));
+        let ConflictWords { headline, lines, .. } = ConflictWords::of(self);
+        Paragraph {
+            statement: Some(headline),
+            lines,
+            ..Paragraph::new(heading, self.claims[1].time)
         }
-        paragraph
     }
 
     /// Claims are not messages, so there is nothing to highlight in a message diagram.

@@ -6,6 +6,7 @@
 pub mod answers;
 pub mod bytes;
 mod claims;
+pub(super) mod conflict_words;
 mod consumer_request;
 pub mod costs;
 pub mod disk_overhead;

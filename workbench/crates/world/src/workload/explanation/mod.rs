@@ -169,6 +169,8 @@ pub struct Explanation {
     pub unexplained: Vec<(&'static str, usize)>,
     /// The outages of the run.
     pub outages: Vec<Outage>,
+    /// Sentences that end the first paragraph. They say what the kills did to the nodes and their disks.
+    pub kill_notes: Vec<String>,
 }
 
 /// An explanation in sentences.
@@ -234,7 +236,7 @@ impl Explanation {
     ) -> Explanation {
         let reasons = reasons.into_iter().take(MAX_EXPLAINED).map(R::into).collect();
         let unexplained = count_by_noun(counts, MAX_EXPLAINED..usize::MAX);
-        Explanation { reasons, unexplained, outages: vec![] }
+        Explanation { reasons, unexplained, ..Explanation::default() }
     }
 
     /// The reasons whose type is `R`.
@@ -273,8 +275,10 @@ impl Explanation {
 
     /// Every explanation, in order.
     pub fn paragraphs(&self, partitions: &[PartitionRecord]) -> impl Iterator<Item = Paragraph> {
-        self.reasons.iter().map(|explained| {
+        self.reasons.iter().enumerate().map(|(index, explained)| {
             let mut paragraph = explained.in_words(partitions);
+            // A table of one column only repeats the sentences.
+            paragraph.grid.take_if(|grid| grid.columns.len() < 2);
             let lines = &mut paragraph.lines;
             if lines.len() > MAX_LINES {
                 let middle = MAX_LINES / 2..lines.len() - MAX_LINES / 3;
@@ -282,7 +286,8 @@ impl Explanation {
                 lines.splice(middle, mark);
             }
             let suspects = explained.reason.suspects();
-            lines.extend(outage_notes::describe(&self.outages, &suspects, paragraph.at));
+            let notes = if index == 0 { &self.kill_notes[..] } else { &[] };
+            lines.extend(outage_notes::describe(&self.outages, &suspects, paragraph.at, notes));
             paragraph
         })
     }

@@ -16,9 +16,19 @@ const PAUSE_MATTERS_FOR: Duration = Duration::from_secs(5);
 
 /// Describes the `outages` that may explain a violation. `suspects` lists the nodes involved, each with a cutoff time.
 /// A node's outages after its cutoff are ignored. `at` is the time of the violation.
-pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time) -> Vec<String> {
-    let (described, omitted) = choose(outages, suspects, at);
-    described.into_iter().map(Outage::in_words).chain(count(&omitted)).collect()
+/// The `notes` follow, and may describe more outages.
+pub(super) fn describe(
+    outages: &[Outage],
+    suspects: &[(String, Time)],
+    at: Time,
+    notes: &[String],
+) -> Vec<String> {
+    let (described, mut omitted) = choose(outages, suspects, at);
+    omitted.retain(|outage| !notes.contains(&outage.in_words()));
+    let mut lines: Vec<String> = described.into_iter().map(Outage::in_words).collect();
+    lines.extend_from_slice(notes);
+    lines.extend(count(&omitted));
+    lines
 }
 
 /// The outages that [`describe`] describes, and those that it only counts.
@@ -32,7 +42,6 @@ pub(super) fn choose<'a>(
     let start = times().fold(at, Time::min);
     let relevant = by_relevance(outages, suspects, start, end);
     let mut described = relevant[..relevant.len().min(MAX_DESCRIBED)].to_vec();
-    described.sort_by_key(|outage| (outage.from, natural_order(&outage.node)));
     // A killed replica can lose data even if no client talked to it. So the summary of omitted outages includes the
     // kills of nodes that aren't suspects.
     let matters = |outage: &&Outage| {
@@ -40,7 +49,11 @@ pub(super) fn choose<'a>(
             || (outage.kind == OutageKind::Killed && (start..=end).contains(&outage.from))
     };
     let omitted = outages.iter().filter(matters).filter(|outage| !described.contains(outage));
-    let omitted = omitted.collect();
+    let mut omitted: Vec<&Outage> = omitted.collect();
+    if described.len() + omitted.len() <= MAX_DESCRIBED {
+        described.append(&mut omitted);
+    }
+    described.sort_by_key(|outage| (outage.from, natural_order(&outage.node)));
     (described, omitted)
 }
 

@@ -115,7 +115,11 @@ pub fn explain(nodes: &NodeNames, history: &History, requests: Vec<ServiceReques
     for anomaly in anomalies.iter().skip(MAX_EXPLAINED) {
         *unexplained.entry(noun(anomaly.name())).or_insert(0) += 1;
     }
-    Explanation { reasons, unexplained: unexplained.into_iter().collect(), outages: vec![] }
+    Explanation {
+        reasons,
+        unexplained: unexplained.into_iter().collect(),
+        ..Explanation::default()
+    }
 }
 
 /// A lost message violates both the `lost` rule and the `unseen` rule. Keeps only the anomaly that calls it lost.

@@ -1,11 +1,11 @@
 //! Describes two conflicting claims in plain words. A *claim* is a node's statement that a key has a certain value.
 //!
-//! The checker only knows that two claims give one key different values. The lab recognises the keys that the book's
+//! The checker only knows that two claims give one key different values. This module recognises the keys that the book's
 //! Raft uses, and explains what they mean. For example, a conflict over `term of entry 2` becomes "n2 and n0 committed
 //! different entries at index 2". For any other key, the description just quotes the key.
 
-use world::json::value::JsonValue;
-use world::record::claims::Conflict;
+use crate::json::value::JsonValue;
+use crate::record::claims::Conflict;
 
 /// The description of a [`Conflict`]. The strings have no final full stop.
 pub struct ConflictWords {
