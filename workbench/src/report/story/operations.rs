@@ -235,12 +235,13 @@ impl MergedLines {
     }
 }
 
-/// Describes why the operation `f` failed, and whether it may still have taken effect.
+/// Describes why the operation `f` failed, and whether it may still have taken effect. A definite error only promises
+/// that it didn't, and the run may prove otherwise.
 fn describe(failure: &Failure, kind: Kind, f: &str) -> String {
     let effect = match (failure, kind) {
         // A read has no effect anyway.
         _ if f == "read" => "",
-        _ if failure.is_definite() => ", so not applied",
+        _ if failure.is_definite() => " (definite)",
         (Failure::Reply { .. }, Kind::Info) => ", possibly applied",
         _ => "",
     };

@@ -178,21 +178,24 @@ impl Observer<'_> {
 
 impl NodeActivity {
     /// `has_peers` says whether the majority has other nodes.
-    fn describe(&self, name: &str, has_peers: bool, paragraph: &mut Paragraph) {
+    fn describe(&self, name: &str, has_peers: bool) -> Vec<String> {
         let NodeActivity { sent, calls, sent_to_others, exchanges, .. } = self;
+        let mut lines = vec![];
         if sent.is_empty() && !calls.is_empty() {
-            paragraph.line(format!("to services, {name} sent {}", most_frequent(calls, ID)));
+            lines.push(format!("to services, {name} sent {}", most_frequent(calls, ID)));
             if let Some(repeated) = exchanges.most_repeated() {
-                paragraph.lines.push(format!("{name} {repeated}"));
+                lines.push(format!("{name} {repeated}"));
             }
-        } else if has_peers {
-            paragraph.line(format!("within the majority, {name} sent {}", types_in_words(sent)));
+        } else if has_peers && sent.is_empty() {
+            // Counts by type would make a refusal look like a success, and the story has the messages themselves.
+            lines.push(format!("within the majority, {name} sent {}", types_in_words(sent)));
         }
 
         if !sent_to_others.is_empty() {
             let sent = most_frequent(sent_to_others, 2 * ID);
-            paragraph.line(format!("to nodes that are not members, {name} sent {sent}"));
+            lines.push(format!("to nodes that are not members, {name} sent {sent}"));
         }
+        lines
     }
 }
 
@@ -224,11 +227,11 @@ impl Reason for NoProgress {
         let noun = format!("{missing} request");
         paragraph.lines.extend(describe_outcomes(&self.outcomes(), &noun, "in that time"));
 
-        for (name, node) in self.majority.iter().take(MAX_SHOWN) {
-            node.describe(name, self.majority.len() > 1, &mut paragraph);
-        }
-        let others = self.majority.len().saturating_sub(MAX_SHOWN);
-        paragraph.lines.extend(not_shown(others, "more node"));
+        let has_peers = self.majority.len() > 1;
+        let nodes = self.majority.iter().map(|(name, node)| node.describe(name, has_peers));
+        let mut nodes = nodes.filter(|lines| !lines.is_empty());
+        paragraph.lines.extend(nodes.by_ref().take(MAX_SHOWN).flatten());
+        paragraph.lines.extend(not_shown(nodes.count(), "more node"));
         paragraph
     }
 

@@ -58,7 +58,9 @@ impl Explainer<'_> {
         };
         let (heading, statement, models) =
             match prohibition(anomaly, self.models, self.notation.is_imported()) {
-                Some(models) => (format!("{title}: {models}"), None, models),
+                Some(models) => {
+                    (format!("{title}: {models}"), self.statement(anomaly, evidence), models)
+                }
                 None => {
                     let step = self.deciding_step(evidence).unwrap_or_default();
                     let statement = format!("{title}{step}");
@@ -87,6 +89,39 @@ impl Explainer<'_> {
                 .into_iter()
                 .map(|key| self.key_name(key))
                 .collect(),
+        })
+    }
+
+    /// Says in plain words what a client could notice. `None` if the anomaly's name says it as well.
+    fn statement(&self, anomaly: Anomaly, evidence: &Evidence) -> Option<String> {
+        if let Some(lost) = self.transactions.lost_element(evidence, self.objects) {
+            let key = self.key(self.transactions.known.values[lost].key);
+            return Some(format!(
+                "the acknowledged append of {} to {key} was lost",
+                self.value(lost)
+            ));
+        }
+        Some(match evidence {
+            Evidence::Cycle(_) => "the transactions fit into no order".to_owned(),
+            Evidence::Seen { .. } if anomaly == Anomaly::AbortedRead => {
+                "a transaction took effect although it had failed".to_owned()
+            }
+            Evidence::Kept { .. } => "a transaction took effect although it had failed".to_owned(),
+            Evidence::Seen { .. } => "a read saw only a part of a transaction".to_owned(),
+            Evidence::Unexpected { .. } => "a transaction contradicted its own steps".to_owned(),
+            Evidence::Collision { key, .. } => {
+                format!("transactions missed each other's update of {}", self.key(*key))
+            }
+            Evidence::Repeated { elements, .. } => {
+                format!(
+                    "the append of {} took effect more than once",
+                    self.value(elements.first()?.0)
+                )
+            }
+            Evidence::Lists { key, .. } => {
+                format!("two reads of {} contradict each other", self.key(*key))
+            }
+            _ => return None,
         })
     }
 

@@ -85,11 +85,29 @@ impl Explainer<'_> {
         let value = self.value(value);
         let wrote = self.wrote();
         match anomaly {
-            Anomaly::AbortedRead => format!("T1 {read}; T2 {wrote} {value}, but had failed"),
+            Anomaly::AbortedRead => {
+                format!("T1 {read}; T2 {wrote} {value}, but {}", self.failure_of(writer))
+            }
             Anomaly::MisorderedAppend => format!(
                 "T1 {read}; the element that T2 appended before {value} is missing or comes later"
             ),
             _ => format!("T1 {read}; T2 {wrote} {value}, but then wrote to the key again"),
+        }
+    }
+
+    /// How a transaction has failed: `n0 answered error 11, a definite error`.
+    fn failure_of(&self, transaction: usize) -> String {
+        let transaction = &self.transactions.all[transaction];
+        let completion = transaction.completed.map(|index| &self.history.events()[index]);
+        match completion.and_then(|event| event.failure.as_ref()) {
+            Some(failure) if failure.is_definite() && !self.notation.is_imported() => {
+                format!(
+                    "{} answered {}, a definite error",
+                    &self.nodes[transaction.node],
+                    failure.name()
+                )
+            }
+            _ => "had failed".to_owned(),
         }
     }
 

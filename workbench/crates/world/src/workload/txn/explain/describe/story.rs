@@ -121,7 +121,10 @@ impl Reason for AnomalyStory {
         let mut paragraph = Paragraph::new(self.heading.clone(), first.unwrap_or(Time::ZERO));
         paragraph.statement.clone_from(&self.statement);
         paragraph.lines.extend(self.cause.clone());
-        self.sentences.iter().for_each(|sentence| paragraph.line(sentence.clone()));
+        // The transactions below show both lists, so a known cause is all that needs saying about them.
+        if self.cause.is_none() || self.anomaly != Anomaly::IncompatibleOrder.name() {
+            paragraph.lines.extend_from_slice(&self.sentences);
+        }
         paragraph.lines.extend(self.transactions.iter().map(StoryTransaction::in_words));
         paragraph.lines.extend(self.dropped_write.clone());
         // Each sentence labels the arrow to the next box. In a cycle, the last arrow leads back to the first box.
