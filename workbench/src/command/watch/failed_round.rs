@@ -10,7 +10,7 @@
 //! footer    10:24:31  Invalid: value 0 was lost.
 //!           Smallest run of seed 1: 1 operation and 2 nodes.
 //!           To run it: make simulate MODULE=mine SCENARIO=target/watch/mine.toml
-//!           Hints: book/src/broadcast-3b.md#your-turn  Page: http://127.0.0.1:3001/?token=…
+//!           Hint: h ⏎  Page: http://127.0.0.1:3001/?token=…
 //! ```
 //!
 //! The parts become known in the same order, so each is printed without waiting for the next. Every figure is about the
@@ -129,6 +129,14 @@ impl ShownRun {
             Some(_) => "Smallest",
         };
         format!("{kind} run of {}", self.origin)
+    }
+
+    /// The more useful half of [`ShownRun::describe`].
+    pub fn size_or_title(&self) -> String {
+        match &self.search {
+            Some(search) => format!("The run has {}.", search.size),
+            None => format!("{}.", self.title()),
+        }
     }
 
     /// The title and the size. The size says which faults the failure needs, even if they have scrolled away.

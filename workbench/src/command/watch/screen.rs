@@ -16,6 +16,9 @@ use super::failed_round::{FailedRound, FailurePart};
 use super::round_outcome::RoundOutcome;
 use crate::outcome::Outcome;
 
+/// How to get a hint. It has to fit beside the page's address.
+pub const HINT_KEY: &str = "Hint: h ⏎";
+
 /// The width of prose in a pipe.
 const DEFAULT_COLUMNS: usize = 80;
 
@@ -79,8 +82,10 @@ impl Screen {
         if part == FailurePart::Evidence {
             self.clear()?;
         }
-        let key = if self.terminal.has_stdin { " (or type h and press Enter)" } else { "" };
-        let hints = hints.map(|location| format!("{location}{key}"));
+        let hints = hints.map(|location| match self.terminal.has_stdin {
+            true => HINT_KEY.to_owned(),
+            false => format!("Hints: {location}"),
+        });
         print(&self.layout().failure(failed, part, hints.as_deref()))
     }
 
@@ -100,7 +105,7 @@ impl Screen {
 }
 
 impl ScreenLayout<'_> {
-    /// The text of one part of a failure. `hints` is the location of the chapter's hints.
+    /// The text of one part of a failure. `hints` says how to get the chapter's hints.
     pub fn failure(&self, failed: &FailedRound, part: FailurePart, hints: Option<&str>) -> String {
         match part {
             FailurePart::Evidence => self.prose(&failed.evidence()),
@@ -130,25 +135,26 @@ impl ScreenLayout<'_> {
         let others = [FailurePart::Evidence, FailurePart::Clues];
         let others = others.map(|part| self.failure(failed, part, None)).concat() + &verdict;
         let scrolls = self.rows.is_some_and(|rows| self.height(&(others + &links)) + 1 >= rows);
-        let (more, up) = if scrolls { (" Scroll up for more.", " Scroll up.") } else { ("", "") };
-        let origins = [run.describe() + more, format!("{}.{more}", run.title())];
-        let origin = origins.into_iter().find(|origin| self.height(origin) == 1);
-        verdict + &self.prose(&origin.unwrap_or(format!("{}.{up}", run.title()))) + &links
+        // The size says which faults the failure needs, so it matters most when they have scrolled away.
+        let advice: &[&str] =
+            if scrolls { &[" Scroll up for more.", " Scroll up.", ""] } else { &[""] };
+        let mut origins = advice.iter().map(|advice| run.describe() + advice);
+        let origin = origins.find(|origin| self.height(origin) == 1);
+        verdict + &self.prose(&origin.unwrap_or_else(|| run.size_or_title())) + &links
     }
 
     fn command_and_links(&self, failed: &FailedRound, hints: Option<&str>) -> String {
         let mut text = String::new();
         if let Some(command) = &failed.command {
-            // A terminal would wrap the line in the middle of a word.
             let line = format!("To run it: {command}\n");
-            let needs_own_row = self.height(&line) > 1 && self.height(command) == 1;
-            text += &if needs_own_row { format!("To run it:\n{command}\n") } else { line };
+            let needs_whole_row = self.height(&line) > self.height(command);
+            text += &if needs_whole_row { format!("{command}\n") } else { line };
         }
         let page = format!("Page: {}", self.address);
         if let Some(hints) = hints {
-            let hints = format!("Hints: {hints}");
-            let fits = hints.len() + 2 + page.len() <= self.columns.unwrap_or(DEFAULT_COLUMNS);
-            text.extend([hints.as_str(), if fits { "  " } else { "\n" }]);
+            let fits =
+                hints.chars().count() + 2 + page.len() <= self.columns.unwrap_or(DEFAULT_COLUMNS);
+            text.extend([hints, if fits { "  " } else { "\n" }]);
         }
         text + &page + "\n"
     }
@@ -262,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn the_footer_has_four_rows_and_says_when_the_start_has_scrolled_away() {
+    fn the_footer_has_four_rows_and_keeps_the_size() {
         let footer = |events: usize| {
             let diagnosis = Diagnosis {
                 problem: "n0 panicked: ".to_owned() + &"no luck ".repeat(20),
@@ -273,22 +279,22 @@ mod tests {
             let search = Some(ShrinkResult { size, is_cut_short: false, reliability: None });
             let failed = FailedRound { command: Some("make".into()), ..FailedRound::default() }
                 .with_run(ShownRun { origin: "seed 1".into(), search, diagnosis });
-            strip_str(&layout(80).footer(&failed, Some("echo.md"))).to_string()
+            strip_str(&layout(80).footer(&failed, Some(HINT_KEY))).to_string()
         };
         let expected = "\
             10:24:31  No verdict: n0 panicked: no luck no luck no luck no luck no luck no …\n\
             Smallest run of seed 1: 3 operations, 3 nodes, 1 partition and 2 kills.\n\
             To run it: make\n\
-            Hints: echo.md  Page: http://localhost:1\n";
+            Hint: h ⏎  Page: http://localhost:1\n";
         assert_eq!(footer(17), expected);
-        assert_eq!(footer(18).lines().nth(1), Some("Smallest run of seed 1. Scroll up for more."));
+        assert_eq!(footer(18), expected, "the size matters more than the advice to scroll");
     }
 
     #[test]
     fn a_command_gets_its_own_row_if_that_keeps_it_whole() {
         let command = "make simulate MODULE=my-broadcast SCENARIO=target/watch/my-broadcast.toml";
         let failed = FailedRound { command: Some(command.into()), ..FailedRound::default() };
-        assert!(layout(80).footer(&failed, None).contains(&format!("To run it:\n{command}\n")));
+        assert!(layout(80).footer(&failed, None).contains(&format!(".\n{command}\n")));
         assert!(layout(90).footer(&failed, None).contains(&format!("To run it: {command}\n")));
     }
 

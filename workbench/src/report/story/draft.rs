@@ -7,7 +7,7 @@ use world::checker::{Finding, Verdict};
 use world::compact::CollectCompact;
 use world::names::NodeNames;
 use world::network::partition::describe_links;
-use world::record::activity::{Activity, ActivityKind, observes_disks};
+use world::record::activity::Activity;
 use world::record::clocks::clock_changes;
 use world::record::history::History;
 use world::record::holds;
@@ -78,35 +78,27 @@ struct Source<'a> {
 /// A story before it is abridged.
 struct Draft {
     lines: Vec<Line>,
-    /// Notes about the events that have no line.
+    /// Counts of the events that have no line, such as `9 other messages`.
     remarks: Vec<String>,
     max_lines: usize,
 }
 
-/// Tells the story of a run: a line for each event, in time order. Remarks on events that have no line follow.
+/// Tells the story of a run: a line for each event, in time order. A remark on the events that have no line comes
+/// first, because a terminal keeps only the end in view.
 pub fn story(message_window: &MessageWindow, history: &History) -> String {
-    let info = &message_window.info;
     let source = Source::new(message_window, history);
-    let Draft { lines, mut remarks, max_lines } = source.best_draft();
+    let Draft { lines, remarks, max_lines } = source.best_draft();
     let parts = abridge(&lines, max_lines, |line| line.importance >= Importance::Notable);
     let parts = restore(parts, &lines, |line| line.importance == Importance::Essential);
 
-    let has_kills = (0..info.nodes.count()).any(|node| info.kills(node).next().is_some());
-    let may_use_disk =
-        |entry: &Activity| entry.disk().is_some() || entry.kind == ActivityKind::Truncated;
-    let has_no_disk = has_kills
-        && !activity::stores_in_service(message_window)
-        && history
-            .activity()
-            .is_some_and(|all| observes_disks(all) && !all.iter().any(may_use_disk));
-    if has_no_disk {
-        remarks.push("and no node uses its disk".to_owned());
-    }
     let events = parts.iter().map(|part| match part {
         Part::Line(line) => line.rows(),
         Part::Gap(count) => row("", &format!("… {}", counted(*count, "more event"))),
     });
-    events.chain(remarks.iter().map(|remark| row("", remark))).collect()
+    let remark = (!remarks.is_empty()).then(|| format!("not shown: {}", remarks.join(", ")));
+    let has_no_message = source.messages.is_empty() && message_window.info.nodes.count() > 1;
+    let silence = has_no_message.then(|| row("", "and no message between nodes"));
+    remark.map(|remark| row("", &remark)).into_iter().chain(events).chain(silence).collect()
 }
 
 /// Checks an invalid run again, to recover its results. The lenient rules for scripted runs are tried first. If they
@@ -214,6 +206,18 @@ impl<'a> Source<'a> {
         self.period.as_ref().is_none_or(|period| period.contains(time))
     }
 
+    /// When the story ends. An event after the violation would look like its cause.
+    fn end(&self, style: Style) -> Time {
+        let info = &self.message_window.info;
+        // A missing value, or a measurement such as downtime, has no single moment.
+        let has_moment = self.past.is_some() && info.outcome == Outcome::Failed(Fault::Invalid);
+        let evidence_end = if has_moment { self.interruptions.evidence_end } else { Time::MAX };
+        match style {
+            Style::Plain => evidence_end,
+            Style::Folded(_) => evidence_end.min(end_of_failure(info, self.history)),
+        }
+    }
+
     /// Chooses a style. A run with few messages gets a plain draft. Any other run gets the first draft that fits the
     /// line limit. If none fits, it gets the most heavily folded draft.
     fn best_draft(&self) -> Draft {
@@ -243,12 +247,11 @@ impl<'a> Source<'a> {
         let Source { message_window, history, failing, .. } = self;
         let info = &message_window.info;
         // A folded story has many events and may be abridged. Mark its operations as notable, so that they are kept.
-        let (folding, end, max_lines, importance) = match style {
-            Style::Plain => (Folding::Identical, Time::MAX, MAX_LINES, Importance::Ordinary),
-            Style::Folded(folding) => {
-                (folding, end_of_failure(info, history), MAX_FOLDED_LINES, Importance::Notable)
-            }
+        let (folding, max_lines, importance) = match style {
+            Style::Plain => (Folding::Identical, MAX_LINES, Importance::Ordinary),
+            Style::Folded(folding) => (folding, MAX_FOLDED_LINES, Importance::Notable),
         };
+        let end = self.end(style);
         let mut lines = faults(message_window, history, style);
         self.interruptions.make_essential(&mut lines);
         // At the lowest level of detail, make room for the writes to the service, which matter more than operations.
@@ -264,16 +267,17 @@ impl<'a> Source<'a> {
             }
         }));
         lines.extend(self.period.as_ref().map(ShownPeriod::line));
-        let is_too_late = |line: &mut Line| history.conflict().is_some() && line.time > end;
-        let too_late = lines.extract_if(.., is_too_late).count();
-        let omitted_steps =
-            (too_late > 0).then(|| format!("and {}", counted(too_late, "later event")));
+        let is_too_late =
+            |line: &mut Line| line.time > end && line.importance != Importance::Essential;
+        let mut too_late = lines.extract_if(.., is_too_late).count();
         let boundaries: Vec<Time> = lines.iter().map(|line| line.time).collect();
         let exact = FoldRules::new(Folding::Identical, boundaries.clone());
         let rules = FoldRules::new(folding, boundaries);
         let (messages, omitted_messages) = self.message_lines(style, detail, end, &rules);
         lines.extend(messages);
         lines.extend(messages::restarts(message_window));
+        too_late += lines.extract_if(.., is_too_late).count();
+        let omitted_steps = (too_late > 0).then(|| counted(too_late, "later event"));
 
         let all = history.activity().unwrap_or_default().iter();
         let is_shown = |entry: &&Activity| self.shows(entry.time) && entry.time <= end;
@@ -325,7 +329,7 @@ impl<'a> Source<'a> {
         let all = entries.len() + unshown;
         let shown = logs::for_story(entries, rules, room, self.violation_period);
         let omitted = all - shown.iter().map(LogEntry::count).sum::<usize>();
-        let remark = format!("and {} in node-logs/", counted(omitted, "other log line"));
+        let remark = counted(omitted, "log line");
         (shown, (omitted > 0).then_some(remark))
     }
 
@@ -358,11 +362,13 @@ impl<'a> Source<'a> {
                 format!("{} to services ({})", counted(omitted, "more call"), detail.omitted())
             });
             let later = (unrelated > 0).then(|| match self.past {
-                Some(_) => counted(unrelated, "other message"),
+                Some(_) => counted(unrelated, "message"),
                 None => counted(unrelated, "later message"),
             });
-            let remarks = calls.into_iter().chain(later).map(|omitted| format!("and {omitted}"));
-            (lines, remarks.reduce(|calls, later| format!("{calls}, {later}")))
+            (
+                lines,
+                calls.into_iter().chain(later).reduce(|calls, later| format!("{calls}, {later}")),
+            )
         };
         for symptom in symptoms.iter().rev().take(ESSENTIAL_MESSAGES) {
             let own = all.iter().filter(|message| symptom.is_at_an_end_of(message));

@@ -66,6 +66,6 @@ impl OmittedFinals {
     }
 
     pub fn remark(&self) -> String {
-        format!("and {}, with their messages", counted(self.omitted.len(), "other final request"))
+        format!("{} with their messages", counted(self.omitted.len(), "final request"))
     }
 }

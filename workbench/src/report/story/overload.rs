@@ -24,5 +24,5 @@ pub fn follow_one_request(messages: &mut Vec<&Message>) -> Option<String> {
     let shown = attempts.flat_map(|attempt| attempt.reply.into_iter().chain([attempt.request]));
     let ids: Vec<u64> = shown.map(|message| message.id).collect();
     let omitted = messages.extract_if(.., |message| !ids.contains(&message.id)).count();
-    (omitted > 0).then(|| format!("and {} between servers", counted(omitted, "other message")))
+    (omitted > 0).then(|| format!("{} between servers", counted(omitted, "message")))
 }
