@@ -9,7 +9,8 @@
 //! 4. The rule tests. They come last, because a basic bug would fail them under the name of an unrelated rule, and
 //!    because their build must not delay the first verdict.
 //!
-//! The server *fails* at the first run or rule that proves a fault. An undecided run proves nothing, so the search
+//! The server *fails* at the first run or rule that proves a fault. If that run only misses a target, a few more seeds are
+//! tried, because a violation matters more. An undecided run proves nothing, so the search
 //! continues. If it finds no fault, the server then has *no verdict*.
 //!
 //! For example, `make test MODULE=mine` makes an [`Assignment`], which looks up the [`Requirements`]: 3 checkpoints and
@@ -32,6 +33,7 @@ use std::time::Duration;
 use runner::system::fatal_seed;
 use tokio::time::Instant;
 use workbench_make::latest_failure;
+use world::checker::Finding;
 use world::error::{Error, IncidentKind};
 use world::text::wrap;
 
@@ -52,6 +54,10 @@ use crate::simulation::warnings::runaway_advice;
 
 /// Why Maelstrom may pass a server that misses a checkpoint.
 const CHECKPOINT_NOTE: &str = "A checkpoint is a scripted run, which Maelstrom doesn't have.\n";
+
+/// After a missed target, the search for a violation ends after this many seeds, or this many messages.
+const EXTRA_SEEDS: u64 = 40;
+const EXTRA_MESSAGES: f64 = 500_000.0;
 
 /// Executes the runs and the rule tests of the server that is being assessed.
 pub trait Tester {
@@ -106,6 +112,9 @@ pub trait ProgressListener {
     fn doing(&self, what: &str);
 
     fn checkpoint_is_reached(&self, _title: &str) {}
+
+    /// The server has failed, but the search continues for a run that says more.
+    fn target_is_missed(&self, _first: &FirstFailure) {}
 
     /// The first seed of a simulated sweep is valid. The other seeds wait until this returns.
     async fn first_seed_is_valid(&self) -> Result<(), Error> {
@@ -166,6 +175,9 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
                 AssessmentPart::Sweep(indices) => self.run_sweep(indices, swept).await?,
             };
             match unmet {
+                Some(Unmet::Run(first)) if self.may_hide_violation(&first) => {
+                    return Ok(Err(Unmet::Run(Box::new(self.most_severe(*first).await?))));
+                }
                 Some(unmet) if unmet.outcome().is_failed() || unmet.is_unfinished_run() => {
                     return Ok(Err(unmet));
                 }
@@ -183,6 +195,44 @@ impl<C: Tester, P: ProgressListener> Assessor<'_, C, P> {
             }
             _ => rules,
         })
+    }
+
+    /// A bug that loses data may be rare, and yet make most runs miss a cost target. Real runs are too slow to find out.
+    fn may_hide_violation(&self, FirstFailure { run, missed }: &FirstFailure) -> bool {
+        missed.is_none()
+            && run.is_decided_by(Finding::MISSED_TARGETS)
+            && self.requirements.subject.is_simulated()
+    }
+
+    /// Tries a few more seeds after the `first` failure, and returns the run that a sweep would choose as its example.
+    async fn most_severe(&self, first: FirstFailure) -> Result<FirstFailure, Error> {
+        let seed = first.run.seed;
+        let left = self.seeds - (seed - self.requirements.first_seed()) - 1;
+        if left == 0 {
+            return Ok(first);
+        }
+        self.progress.target_is_missed(&first);
+        self.progress.doing(&format!("seed {seed} misses a target; looking for a violation"));
+
+        let mut example = first.run;
+        let mut messages = 0.0;
+        let flags = [self.requirements.flags.clone(), self.jobs.words()].concat();
+        let search = self.tester.sweep(&flags, seed + 1, left.min(EXTRA_SEEDS), |event| {
+            let SweepEvent::Judged(run) = event else { return ControlFlow::Continue(()) };
+            messages += run.msgs_per_op * run.operations as f64;
+            if run.has_violation() && run.is_better_example_than(Some(&example)) {
+                example = run;
+                return ControlFlow::Break(());
+            }
+            if messages > EXTRA_MESSAGES {
+                ControlFlow::Break(())
+            } else {
+                ControlFlow::Continue(())
+            }
+        });
+        // The server has failed already, so it doesn't matter if these runs can't finish.
+        let _ = search.await?;
+        Ok(FirstFailure { run: example, missed: None })
     }
 
     fn parts(&self) -> Vec<AssessmentPart<'_>> {

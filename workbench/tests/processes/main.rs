@@ -18,6 +18,7 @@ mod destructors;
 mod disks;
 mod elsewhere;
 mod ends;
+mod explanations;
 mod files;
 mod flags;
 mod floods;
@@ -92,6 +93,7 @@ fn main() -> ExitCode {
         sweeps::tests(),
         withheld::tests(),
         outcomes::tests(),
+        explanations::tests(),
         watch_program::tests(),
         good_runs::tests(),
         convergence::tests(),

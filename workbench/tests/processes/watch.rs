@@ -474,11 +474,7 @@ fn h_shows_the_next_hint_and_starts_with_the_missed_checkpoint() {
     let (mut keyboard, watch) = watch_with_hints("silent", Some(checkpoint));
     keyboard.write_all(b"h\nh\n").expect("keys");
     let screen = wait_for_screen(&watch, "Hint 1 of 2\nForward each value.\n");
-    let parts = [
-        "Hints: book/src/small.md#your-turn (or type h and press Enter)\n",
-        "Hint for the checkpoint \"A sum\"\nAnswer `add`.\n",
-        "Hint 1 of 2",
-    ];
+    let parts = ["Hint: h ⏎", "Hint for the checkpoint \"A sum\"\nAnswer `add`.\n", "Hint 1 of 2"];
     assert_in_order(&screen, &parts);
     assert!(!screen.contains("Hint 2"), "{screen}");
 

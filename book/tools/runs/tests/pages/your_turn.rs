@@ -26,7 +26,7 @@ fn smallest(program: &Program, challenge: &str) -> String {
 fn the_starter_fails_as_the_chapter_on_echo_shows() {
     let command = "make shrink MODULE=my-stage CHALLENGE=echo SEED=1";
     let (found, run, _) = shrunk(&Program::of::<starter::Server>(), command);
-    keep("turn-echo.txt", &first_screen("my-echo", "book/src/echo.md#your-turn", &found, &run));
+    keep("turn-echo.txt", &first_screen("my-echo", &found, &run));
 }
 
 #[test]

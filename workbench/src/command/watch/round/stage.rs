@@ -6,7 +6,7 @@ use tokio::time::Instant;
 use world::error::Error;
 
 use super::{Build, Round};
-use crate::assessment::{Assessment, ProgressListener, Unmet};
+use crate::assessment::{Assessment, FirstFailure, ProgressListener, Unmet};
 use crate::command::subprocess::child::Finished;
 use crate::command::subprocess::stage_program::StageProgram;
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took};
@@ -81,6 +81,10 @@ impl<O: Observer> ProgressListener for StageProgress<'_, O> {
 
     fn checkpoint_is_reached(&self, title: &str) {
         self.round.checkpoint_is_reached(title);
+    }
+
+    fn target_is_missed(&self, first: &FirstFailure) {
+        self.round.observer.judged(RoundKind::Tested(first.run.outcome), &first.headline(), "");
     }
 
     async fn first_seed_is_valid(&self) -> Result<(), Error> {
