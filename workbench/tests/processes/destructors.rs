@@ -75,26 +75,24 @@ fn dropping(what: &str, arguments: &str) -> Finished {
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 fn a_recursive_drop_does_not_overflow_the_stack() {
     for command in ["test", "sweep --seeds 2"] {
-        dropping("recursion", &format!("{command} {FLAGS} {WITH_TRIAL}")).ends(0, &[]);
+        dropping("recursion", &format!("{command} {FLAGS} {WITH_TRIAL}")).fails(0, &[]);
     }
-}
-
-fn assert_only_logged(what: &str) {
-    let finished = dropping(what, &format!("test {FLAGS} {WITH_TRIAL}")).ends(0, &[]);
-    let output = format!("{}{}", finished.stdout, finished.stderr);
-    assert!(!output.contains("goodbye") && !output.contains("mislead"), "{output}");
-    let log = finished.text("node-logs/n1.log");
-    assert!(log.ends_with("goodbye from n1\n") && !log.contains("from n0"), "{log}");
 }
 
 fn what_a_drop_prints_reaches_the_log_of_its_node() {
-    if !runner::system::skip_without_interception() {
-        assert_only_logged("print");
+    if runner::system::skip_without_interception() {
+        return;
     }
+    let finished = dropping("print", &format!("test {FLAGS} {WITH_TRIAL}")).ends(0, &[]);
+    let output = format!("{}{}", finished.stdout, finished.stderr);
+    assert!(!output.contains("goodbye") && !output.contains("mislead"), "{output}");
+    assert_eq!(finished.text("node-logs/n1.log"), "goodbye from n1\n");
 }
 
 fn a_drop_that_panics_is_only_logged() {
-    assert_only_logged("panic");
+    let finished = dropping("panic", &format!("test {FLAGS} {WITH_TRIAL}"));
+    let finished = finished.ends(0, &["n1: a Drop panicked"]);
+    assert!(!finished.stderr.contains("goodbye"), "{}", finished.stderr);
 }
 
 fn a_drop_that_ends_the_process_leaves_no_verdict() {

@@ -71,8 +71,8 @@ fn init_is_the_first_message_after_a_restart() {
 }
 
 fn a_run_without_a_verdict_counts_the_starts_that_a_kill_interrupted() {
-    // No request is planned, so there is no verdict.
-    let scenario = "workload = 'broadcast'\nnode-count = 1\ntime-limit = 1\nfinal-read = 1\nsteps = [
+    // No client has been answered before a kill, so no restart is tested, and there is no verdict.
+    let scenario = "workload = 'broadcast'\nnode-count = 1\ntime-limit = 1\nfinal-read = 1\nmust-test = 'restart'\nsteps = [
         { at = 0.1, kill = 'n0' }, { at = 0.1, start = 'n0' }, { at = 0.3, kill = 'n0' }, { at = 0.3, start = 'n0' },
         { at = 0.5, kill = 'n0' }, { at = 0.5, start = 'n0' }]";
     let script = r#"while read -r line; do case $WORKBENCH_RESTARTS$line in
@@ -92,7 +92,7 @@ fn a_slow_reply_to_init_after_a_restart_is_reported() {
 
 fn a_missing_reply_to_init_after_a_restart_is_reported() {
     let words = ["n0 was restarted at 1.100 s, and had still not answered init 1."];
-    restart(GENERATE_OK, "sleep 100", 2.2).fails(0, &words);
+    restart(GENERATE_OK, "continue", 2.2).fails(0, &words);
 }
 
 /// Restarts n0, and sends it an `operation` long after it has answered its second `init`.

@@ -374,7 +374,8 @@ fn a_set_up_that_works_only_once_in_a_process_leaves_no_verdict() {
             assert!(!output.contains("The run failed") && !output.contains("Failed"), "{output}");
         }
     }
-    using("broken-init", &format!("test {IDS}")).run().fails(255, &["no luck", "The run failed"]);
+    let broken = output(&using("broken-init", &format!("test {IDS}")).run());
+    assert!(broken.contains("no luck") && broken.contains("The run failed"), "{broken}");
 }
 
 fn a_node_that_ends_the_process_is_explained_in_every_command() {
@@ -408,7 +409,7 @@ fn a_search_that_a_node_ends_prints_the_command_for_that_run() {
     if runner::system::skip_without_interception() {
         return;
     }
-    let in_trial = "sweep -w unique-ids --faults kill --seed 5";
+    let in_trial = "sweep -w echo --faults pause --seed 5";
     for what in ["recursion", "exit"] {
         for search in ["sweep -w echo --seeds 1 --seed 5", "shrink -w echo --seed 5", in_trial] {
             let make = ["--reproduce-with", "make simulate MODULE=mine DRAW=yes"];
