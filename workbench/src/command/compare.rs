@@ -8,6 +8,7 @@ use std::process::ExitCode;
 use clap::Args;
 use runner::console::{Terminal, print_stderr};
 use runner::run::ctrl_c::CtrlC;
+use runner::system::fatal_seed;
 use workbench_make::build::SIMULATION_PREFIX;
 use workbench_make::{Invocation, Variable};
 use world::error::Error;
@@ -153,13 +154,16 @@ impl CompareArguments {
                  same sources as this workbench. It ended with:\n\n{why}",
                 program.display()
             ))),
-            (Err(why), judged) => Err(Error::System {
-                doing: format!("simulate {name}"),
-                source: std::io::Error::other(format!(
-                    "it ended after {judged} of {count} runs:\n\n{}",
-                    why.trim()
-                )),
-            }),
+            (Err(why), judged) => {
+                let mut text =
+                    format!("it ended after {judged} of {count} runs:\n\n{}", why.trim());
+                if let Some(seed) = fatal_seed(&why, 1) {
+                    let command = self.reproduce(index, program, seed);
+                    text += &format!("\n\nTo reproduce it:\n  {command}");
+                }
+                let source = std::io::Error::other(text);
+                Err(Error::System { doing: format!("simulate {name}"), source })
+            }
         }
     }
 
