@@ -144,7 +144,7 @@ fn a_story_says_what_an_error_means() {
     let options = shrunk.options(&options, 1).unwrap();
     let run = judge_run(program, &options, shrunk.case.seed).unwrap();
     let story = story(&run.whole_window(), &run.recording.history);
-    assert!(story.replace("\n               ", "").contains(", so not applied\n"), "{story}");
+    assert!(story.replace("\n               ", "").contains(" (definite)\n"), "{story}");
 }
 
 #[test]

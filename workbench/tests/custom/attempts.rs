@@ -222,7 +222,7 @@ fn listed_final_requests_are_sent_in_order_and_a_story_shows_only_the_cited_one(
     let story = story(&run.whole_window(), &run.recording.history);
     assert!(story.contains("final take attempts:5 at ok: take_ok ticket:5"), "{story}");
     assert!(
-        story.contains("and 5 other final requests") && !story.contains("attempts:4"),
+        story.contains("5 final requests with their") && !story.contains("attempts:4"),
         "{story}"
     );
 }

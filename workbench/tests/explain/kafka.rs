@@ -95,7 +95,7 @@ fn a_story_shows_each_request_of_a_consumer_with_its_own_reply() {
         r#"commit_offsets {"a":0} at n0: ok"#,
     ];
     assert_eq!(requests(run_scenario::<Log<CORRECT>>(TWO_CONSUMERS)), expected);
-    expected[3] = r#"commit_offsets {"a":0} at n0: error 14: no, so not applied"#;
+    expected[3] = r#"commit_offsets {"a":0} at n0: error 14: no (definite)"#;
     assert_eq!(requests(run_scenario::<Log<REJECTS_COMMITS>>(TWO_CONSUMERS)), expected);
 }
 

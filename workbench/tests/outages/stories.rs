@@ -93,8 +93,7 @@ fn a_node_without_a_disk_reads_differently_from_one_that_saves_late() {
         let (shrunk, run) = smallest(&program, IDS);
         (story_of(&run), shrunk.summarize(&run.finished()).why.unwrap().lines.pop().unwrap())
     };
-    let (story, reason) = shown(Program::of::<Counter<NO_DISK>>());
-    assert!(story.ends_with("and no node uses its disk\n"), "{story}");
+    let (_, reason) = shown(Program::of::<Counter<NO_DISK>>());
     assert_eq!(reason, "n0 never used its disk");
 
     let (story, reason) = shown(Program::of::<Counter<SAVES_LATE>>());

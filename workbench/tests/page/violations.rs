@@ -103,7 +103,7 @@ fn scenario<const BUG: u8>(settings: &str) -> ScenarioFile {
 
 /// The evidence in a run's folder.
 struct Evidence {
-    headline: String,
+    verdict: String,
     /// When the replay ends, in seconds.
     replay_end: f64,
     diagram: String,
@@ -128,7 +128,7 @@ fn evidence_of<const BUG: u8>(scenario: ScenarioFile) -> Evidence {
     let trace: Json = serde_json::from_str(&read("trace.json")).unwrap();
     let page = Html::parse_document(&read("report.html"));
     Evidence {
-        headline: text(&page, "h1"),
+        verdict: text(&page, "#verdict"),
         replay_end: trace["to"].as_f64().unwrap() / 1e4,
         diagram: read("messages.svg"),
         story: text(&page, "#story pre"),
@@ -182,7 +182,7 @@ fn a_liveness_violation_is_shown_until_the_last_request() {
 }
 
 #[test]
-fn the_headline_counts_excused_failures_separately() {
+fn the_verdict_counts_excused_failures_separately() {
     for (is_excused, parts) in [
         (
             false,
@@ -199,7 +199,7 @@ fn the_headline_counts_excused_failures_separately() {
                 {{ at = 1, node = 'n1', op = 'txn', value = [['r', 1]] }}]"
         );
         let evidence = evidence_of::<REJECTS_ALL>(ScenarioFile::new("the scenario", scenario));
-        assert_contains(&evidence.headline, &parts);
+        assert_contains(&evidence.verdict, &parts);
     }
 }
 

@@ -27,10 +27,12 @@ fn text_of_page(html: &str) -> String {
 
 fn a_failure_has_one_explanation() {
     // The other commands get the smallest run that `watch` has found.
-    let watch = launcher(SERVER, "-- --scenario lost.toml").with(|command, folder| {
-        fs::write(folder.join("lost.toml"), SCENARIO).expect("a file");
-        command
-    });
+    let watch = launcher(SERVER, "-- -w broadcast --node-count 1 --scenario lost.toml").with(
+        |command, folder| {
+            fs::write(folder.join("lost.toml"), SCENARIO).expect("a file");
+            command
+        },
+    );
     let watch = Watch::of(watch);
     let scenario = watch.wait_for("invalid")["smallest"].as_str().expect("a scenario").to_owned();
     let experiment: Json =
@@ -61,6 +63,7 @@ fn a_failure_has_one_explanation() {
         lines.iter().for_each(|line| assert_says(output, line.as_str().expect("a sentence")));
     }
     for output in &with_headline {
-        assert_says(output, lab["verdict"]["points"][0].as_str().expect("a headline"));
+        let headline = lab["verdict"]["points"][0].as_str().expect("a headline");
+        assert_says(&output.to_lowercase(), &headline.to_lowercase());
     }
 }

@@ -20,7 +20,7 @@ steps = [
 
 fn an_aborted_read_is_reported() {
     let finished = Launcher::of_scenario("keeps-what-it-aborts", TRANSACTIONS).run();
-    let why = "\n  T1 read key 5 = 3; T2 wrote 3, but had failed\n";
+    let why = "\n  T1 read key 5 = 3; T2 wrote 3, but n0 answered error ";
     let finished = finished.ends(1, &["read-committed: 1 aborted read (G1a)\n", why]);
     files::check(&finished);
     let results = finished.json("results.json");

@@ -127,6 +127,9 @@ fn every_sweep_keeps_its_verdict_and_its_runs() {
         let count = runs.lines().count();
         let expected = match count - runs.matches(r#""verdict":"valid""#).count() {
             0 => format!("✓ Valid All {count} runs are valid"),
+            failed if runs.contains("a node failed") => {
+                format!("✗ Failed {failed} of {count} runs failed")
+            }
             failed => format!("✗ Invalid {failed} of {count} runs failed"),
         };
         assert_eq!(text(&page(&folder), "h1"), expected, "{folder:?}");

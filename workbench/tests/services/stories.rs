@@ -63,7 +63,10 @@ fn successful_writes_are_shown_before_reads_failed_writes_and_other_keys() {
         assert!(story.contains(write), "{story}");
     }
     assert!(!story.contains("read key:") && !story.contains("key:1001"), "{story}");
-    assert!(story.contains("and 318 more calls to services (reads, failed writes,"), "{story}");
+    assert!(
+        story.contains("not shown: 318 more calls to services (reads, failed writes,"),
+        "{story}"
+    );
 }
 
 #[test]

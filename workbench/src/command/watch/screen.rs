@@ -294,7 +294,7 @@ mod tests {
     fn a_command_gets_its_own_row_if_that_keeps_it_whole() {
         let command = "make simulate MODULE=my-broadcast SCENARIO=target/watch/my-broadcast.toml";
         let failed = FailedRound { command: Some(command.into()), ..FailedRound::default() };
-        assert!(layout(80).footer(&failed, None).contains(&format!(".\n{command}\n")));
+        assert!(layout(80).footer(&failed, None).lines().any(|row| row == command));
         assert!(layout(90).footer(&failed, None).contains(&format!("To run it: {command}\n")));
     }
 
@@ -332,6 +332,6 @@ mod tests {
             "All nodes restart\nafter a write.\n\n"
         );
         let footer = layout.failure(&failed, FailurePart::Footer, None);
-        assert!(footer.contains(": make simulate MODULE=mine SEED=1\n"), "{footer}");
+        assert!(footer.contains("make simulate MODULE=mine SEED=1\n"), "{footer}");
     }
 }

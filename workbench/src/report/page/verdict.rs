@@ -68,7 +68,17 @@ fn violation(
         return None;
     }
     let paragraph = explanation.paragraphs(&info.partitions).next()?;
-    Some(escape_control(paragraph.problem()).into_owned())
+    Some(capitalised(&escape_control(paragraph.problem())))
+}
+
+/// A name such as `n0` keeps its spelling.
+fn capitalised(sentence: &str) -> String {
+    let word = sentence.split(' ').next().unwrap_or_default();
+    let mut sentence = sentence.to_owned();
+    if !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_lowercase()) {
+        sentence[..1].make_ascii_uppercase();
+    }
+    sentence
 }
 
 /// One sentence for each problem, starting with the problem that made the run invalid.

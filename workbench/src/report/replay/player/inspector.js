@@ -300,8 +300,9 @@ const diskSection = (tracks, node, state, width) => {
   if (!isObject(reading?.value)) return ["Disk", inspectorNote("Empty, or no longer recorded.")];
   const { text, synced, torn } = reading.value;
   const when = `at ${seconds(reading.since)}`;
-  const status = torn ? `torn ${when}` : synced ? `synced ${when}` : `written ${when}, not synced`;
-  return [`Disk: ${status}`, jsonBlock(String(text), width)];
+  const status = synced ? `synced ${when}` : `written ${when}, not synced`;
+  // A log keeps a torn write while it grows, so the time of the last change isn't the time of the tear.
+  return [`Disk: ${status}${torn ? ", with a torn write" : ""}`, jsonBlock(String(text), width)];
 };
 
 /**

@@ -199,7 +199,7 @@ const plainFields = (shown) => {
  */
 const diskRows = ({ value }) => {
   const { text = "", synced, torn } = isObject(value) ? value : {};
-  const flag = torn ? "torn" : synced === false ? "unsynced" : undefined;
+  const flag = synced === false ? "unsynced" : torn ? "torn" : undefined;
   return flag
     ? [cardRow("disk", rowPart("name", "disk"), rowPart(flag, flag), rowPart("text", truncated(valueText(text), 10)))]
     : [];

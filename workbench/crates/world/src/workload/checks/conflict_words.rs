@@ -18,6 +18,7 @@ pub struct ConflictWords {
 }
 
 impl ConflictWords {
+    /// Describes the `conflict`.
     pub fn of(conflict: &Conflict) -> ConflictWords {
         let key = conflict.shown_key();
         let number_after = |prefix| key.strip_prefix(prefix)?.parse::<u64>().ok();

@@ -23,8 +23,14 @@ pub(super) fn describe(
     at: Time,
     notes: &[String],
 ) -> Vec<String> {
-    let (described, mut omitted) = choose(outages, suspects, at);
-    omitted.retain(|outage| !notes.contains(&outage.in_words()));
+    // An outage in the notes has interrupted an operation, so the outages before the violation would only distract.
+    let mut outages = outages.to_vec();
+    if !notes.is_empty()
+        && outages.extract_if(.., |outage| notes.contains(&outage.in_words())).count() > 0
+    {
+        outages.retain(|outage| outage.meets(at, Time::MAX));
+    }
+    let (described, omitted) = choose(&outages, suspects, at);
     let mut lines: Vec<String> = described.into_iter().map(Outage::in_words).collect();
     lines.extend_from_slice(notes);
     lines.extend(count(&omitted));
