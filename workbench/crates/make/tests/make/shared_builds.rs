@@ -109,3 +109,12 @@ fn testing_one_stage_compiles_no_library_again() {
         assert!(again.is_empty(), "after `make test`, testing {stage} would compile {again:?}");
     }
 }
+
+#[test]
+#[ignore = "depends on the layout of cargo's folder"]
+fn a_stages_node_and_tests_reuse_its_simulation() {
+    let later = ["CARGO=$OPTIMISTIC_CARGO make test MODULE=echo"];
+    for library in ["tokio", "common", "workbench"] {
+        assert_shared(library, "make simulate MODULE=echo", &later);
+    }
+}

@@ -42,8 +42,8 @@ pub(super) fn test_top_level_stages(workspace: &Workspace) -> Result<Command, Ma
 pub(super) fn build_node(package: &str) -> Command {
     let mut command = cargo();
     command.args(["build", "--quiet", "--package", package, "--bin", package]);
-    // Selecting the workbench too gives the libraries the same features as in the simulation, so none is compiled again.
-    command.args(["--package", "workbench", "--features", "workbench/allocator"]);
+    // With the workbench's library, cargo plans the same dependencies as for the simulation, so none is compiled again.
+    command.args(["--package", "workbench", "--lib", "--features", "workbench/allocator"]);
     command
 }
 
