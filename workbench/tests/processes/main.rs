@@ -18,6 +18,7 @@ mod destructors;
 mod disks;
 mod elsewhere;
 mod ends;
+mod explanations;
 mod files;
 mod flags;
 mod floods;
@@ -29,6 +30,7 @@ mod liveness;
 mod logs;
 mod nodes;
 mod outages;
+mod outcomes;
 mod programs;
 mod replies;
 mod report;
@@ -90,6 +92,8 @@ fn main() -> ExitCode {
         shrinks::tests(),
         sweeps::tests(),
         withheld::tests(),
+        outcomes::tests(),
+        explanations::tests(),
         watch_program::tests(),
         good_runs::tests(),
         convergence::tests(),

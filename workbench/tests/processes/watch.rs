@@ -474,11 +474,7 @@ fn h_shows_the_next_hint_and_starts_with_the_missed_checkpoint() {
     let (mut keyboard, watch) = watch_with_hints("silent", Some(checkpoint));
     keyboard.write_all(b"h\nh\n").expect("keys");
     let screen = wait_for_screen(&watch, "Hint 1 of 2\nForward each value.\n");
-    let parts = [
-        "Hints: book/src/small.md#your-turn (or type h and press Enter)\n",
-        "Hint for the checkpoint \"A sum\"\nAnswer `add`.\n",
-        "Hint 1 of 2",
-    ];
+    let parts = ["Hint: h ⏎", "Hint for the checkpoint \"A sum\"\nAnswer `add`.\n", "Hint 1 of 2"];
     assert_in_order(&screen, &parts);
     assert!(!screen.contains("Hint 2"), "{screen}");
 
@@ -560,7 +556,7 @@ fn a_round_stops_at_its_first_failing_seed() {
 
 fn a_stall_is_shown_once_and_not_run_again() {
     let watch = Watch::start("stalls");
-    let state = watch.wait_for("invalid");
+    let state = watch.wait_for("none");
     assert_in_order(state["text"].as_str().expect("the error"), &["a blocking call"]);
     assert_eq!(fs::read_to_string(watch.folder.join("commands")).expect("a file"), "outcomes\n");
     let stdout = watch.end().stdout;
@@ -755,6 +751,8 @@ fn a_save_during_a_build_cancels_the_build() {
     assert_eq!(pids.len(), 3 + 2);
     let finished = watch.end();
     wait_until("the end of all builds", || pids.iter().all(|&pid| is_gone(pid)).then_some(()));
+    let cleaned = fs::read_to_string(finished.folder.path().join("cleaned.pids"));
+    assert_eq!(cleaned.expect("a file").lines().count(), 2, "each build may clean up");
     assert_eq!(finished.stdout.matches("All runs are valid").count(), 1, "{}", finished.stdout);
     assert!(!finished.stdout.contains("Invalid"), "{}", finished.stdout);
 }
