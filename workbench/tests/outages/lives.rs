@@ -209,7 +209,7 @@ impl<const ON_OWN_RUNTIME: bool> Handler for LongList<ON_OWN_RUNTIME> {
 #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs a second stack")]
 fn a_kill_can_drop_a_long_linked_list() {
     let scenario = "workload = 'echo'\nnode-count = 1\nsteps = [
-        { at = 1, kill = 'n0' }, { at = 2, start = 'n0' }, { at = 3, node = 'n0', op = 'echo' }]";
+        { at = 1, kill = 'n0' }, { at = 2, start = 'n0' }, { at = 3, node = 'n0', op = 'echo', value = 1 }]";
     for program in [Program::of::<LongList<false>>(), Program::of::<LongList<true>>()] {
         assert_eq!(run(program, scenario).results.verdict, Verdict::Valid);
     }

@@ -421,7 +421,7 @@ fn a_search_that_a_node_ends_prints_the_command_for_that_run() {
         }
         let stderr = using(what, "sweep -w echo --seeds 8").run().stderr;
         let seed = runner::system::fatal_seed(&stderr, 0).expect("a seed");
-        assert!(stderr.ends_with(&format!(" --draw --seed {seed}\n")), "{stderr}");
+        assert!(stderr.ends_with(&format!(" --seed {seed}\n")), "{stderr}");
         assert_eq!(stderr.matches("The seed was").count(), 1, "{stderr}");
     }
 }
