@@ -31,3 +31,16 @@ fn a_read_returns_what_was_appended_and_not_truncated() {
         .finish();
     insta::assert_snapshot!(transcript);
 }
+
+#[test]
+fn a_disk_without_bytes_has_no_value() {
+    let transcript = Transcript::new::<Keeper>(1)
+        .send(r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#)
+        .request("c1", r#"{"type":"append","value":""}"#)
+        .request("c1", r#"{"type":"replace","value":"abc","as_log":true}"#)
+        .request("c1", r#"{"type":"truncate","value":0}"#)
+        .request("c1", r#"{"type":"replace","value":"12"}"#)
+        .request("c1", r#"{"type":"replace","value":""}"#)
+        .finish();
+    insta::assert_snapshot!(transcript);
+}

@@ -173,11 +173,17 @@ fn a_log_can_be_appended_to_truncated_and_replaced() {
         ("append", r#""d""#, "abd"),
         ("save", "7", "7"),
         ("append", r#""e""#, "7e"),
+        ("replace", r#""fg""#, "fg"),
+        ("append", r#""h""#, "fgh"),
+        ("truncate", "0", ""),
+        ("append", r#""i""#, "i"),
     ] {
         node.tell(&format!(r#"{{"type":"{method}","msg_id":2,"value":{value},"as_log":true}}"#));
         let reply = node.line();
         assert!(reply.contains(&format!(r#""value":"{log}""#)), "{method} {value}: {reply}");
     }
+    node.tell(r#"{"type":"truncate","msg_id":2,"value":0}"#);
+    assert_eq!(node.line(), said(r#"{"type":"ok","value":null,"in_reply_to":2}"#));
 }
 
 fn after_a_failed_append_a_log_keeps_failing_until_a_restart() {

@@ -149,7 +149,7 @@ fn state_disk_and_log_are_recorded_after_each_message_of_one_instant() {
         after_add: |counter| {
             let sum = *counter.sum.lock();
             counter.node.log("adding");
-            counter.node.disk().write(&sum).unwrap()
+            counter.node.disk().save_without_sync(&sum).unwrap()
         }
     );
     let run = simulate(program.clone(), SIMULTANEOUS);
@@ -271,7 +271,8 @@ fn a_disk_shows_a_save_before_and_after_its_sync() {
 
 #[test]
 fn a_disk_shows_what_a_kill_has_left_of_a_write() {
-    let program = counter!(after_add: |c| c.node.disk().write(&[*c.sum.lock(); 3]).unwrap());
+    let program =
+        counter!(after_add: |c| c.node.disk().save_without_sync(&[*c.sum.lock(); 3]).unwrap());
     let mut has_torn = false;
     for seed in 1..=8 {
         let run = simulate(program.clone(), &format!("seed = {seed}{ADDS}"));

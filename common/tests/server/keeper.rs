@@ -19,7 +19,8 @@ impl Handler for Keeper {
         match request["type"].as_str() {
             Some("save") => disk.save(value)?,
             Some("save_or_exit") => disk.save_or_exit(value),
-            Some("write") => disk.write(value)?,
+            Some("write") => disk.save_without_sync(value)?,
+            Some("replace") => disk.replace(value.as_str().unwrap_or_default().as_bytes())?,
             Some("append") => disk.append(value.as_str().unwrap_or_default().as_bytes())?,
             Some("sync") => disk.sync()?,
             Some("truncate") => disk.truncate(value.as_u64().unwrap_or_default() as usize)?,

@@ -66,7 +66,7 @@ impl<const BUG: u8> Handler for Counter<BUG> {
         *count += 1;
         let count = *count;
         match BUG {
-            LOADS_EACH_TIME => node.disk().write(&[count])?,
+            LOADS_EACH_TIME => node.disk().save_without_sync(&[count])?,
             SAVES_LATE => self.node.spawn(async move {
                 sleep(Duration::from_millis(50)).await;
                 node.disk().save(&count).unwrap();

@@ -72,7 +72,7 @@ impl<const BUG: u8> Server<BUG> {
         let (count, disk) = (*self.count.lock(), self.node.disk());
         match BUG {
             RIGHT => disk.save(&count)?,
-            NEVER_SYNCS => disk.write(&count)?,
+            NEVER_SYNCS => disk.save_without_sync(&count)?,
             SAVES_THE_START_OF_A_BLOCK if count % 100 == 1 => disk.save(&count)?,
             SAVES_THE_OLD_COUNT => disk.save(&(count - 1))?,
             LOADS_ANOTHER_TYPE => disk.save(&json!({"count": count}))?,

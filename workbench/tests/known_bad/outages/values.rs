@@ -104,7 +104,7 @@ impl<const BUG: u8> Server<BUG> {
             KEEPS_ALL_IN_MEMORY | SAVES_ON_A_TIMER => Ok(()),
             SAVES_ONLY_FOR_CLIENTS if !is_from_client => Ok(()),
             TAKES_SAVE_FOR_APPEND => self.node.disk().save(&new),
-            NEVER_SYNCS => self.node.disk().write(&*values),
+            NEVER_SYNCS => self.node.disk().save_without_sync(&*values),
             _ => self.node.disk().save(&*values),
         }
     }

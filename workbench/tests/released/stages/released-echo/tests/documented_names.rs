@@ -105,11 +105,12 @@ async fn node(node: Node) -> Result<()> {
     let _: Option<u64> = disk.load()?;
     disk.save(&1)?;
     disk.save_or_exit(&1);
-    disk.write(&1)?;
+    disk.save_without_sync(&1)?;
     let _: Vec<u8> = disk.read()?;
     disk.append(b"record")?;
     disk.sync()?;
     disk.truncate(0)?;
+    disk.replace(b"snapshot")?;
 
     let kv = Kv::new(node.clone(), "lin-kv", SECOND);
     let _: Option<u64> = kv.read("key").await?;
