@@ -74,6 +74,21 @@ fn a_consumer_skips_a_listed_offset_0_only_if_it_was_committed() {
 }
 
 #[test]
+fn a_committed_offset_is_checked_even_if_no_consumer_takes_over() {
+    let scenario = r#"
+        workload = "kafka"
+        node-count = 1
+        committed-offsets = true
+        steps = [
+          { at = 1, node = "n0", op = "assign", value = ["a"] },
+          { at = 2, node = "n0", op = "send", value = [["send", "a", 7]] },
+          { at = 3, node = "n0", op = "send", value = [["send", "a", 8]] },
+          { at = 4, node = "n0", op = "poll" },
+        ]"#;
+    assert_contains(&explanation::<Log<CORRECT>>(scenario), "committed offset of key a");
+}
+
+#[test]
 fn a_failed_poll_is_shown_with_the_message_that_failed() {
     let text = explanation::<Log<LATE_AT_THE_END>>(TWO_CONSUMERS);
     assert_contains(&text, r#"poll {"a":1} was sent at 5.000 s"#);

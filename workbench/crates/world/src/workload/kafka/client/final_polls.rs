@@ -1,8 +1,12 @@
 //! The final phase of a run: each worker restarts its client, and then polls every log from the start up to the highest
 //! known offset. The restarted client appears in the history as a new process.
+//!
+//! If nodes must remember committed offsets, one worker first lists them for all keys, before the final polls commit
+//! them again.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
+use std::mem;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -43,6 +47,8 @@ pub struct FinalPolls {
     max_extensions: usize,
     /// Precedes the restarts, if the run asks for it.
     catch_up: Option<CatchUp>,
+    /// Whether a worker still has to list the committed offsets.
+    must_list: bool,
 }
 
 /// A worker that reads every log from the start.
@@ -87,9 +93,24 @@ impl FinalPoller {
 
 impl FinalPolls {
     /// Creates the final phase. `is_final` is set later, when the phase starts.
-    pub fn new(is_final: Rc<Cell<bool>>, strict: bool) -> FinalPolls {
-        FinalPolls { is_final, strict, ..FinalPolls::default() }
+    pub fn new(is_final: Rc<Cell<bool>>, strict: bool, must_list: bool) -> FinalPolls {
+        FinalPolls { is_final, strict, must_list, ..FinalPolls::default() }
     }
+
+    /// Ends the work of a client from the main phase. Unlike its successor, such a client lists the committed offsets
+    /// of the keys that it is assigned.
+    fn list_or_crash(&mut self) -> Request {
+        if mem::take(&mut self.must_list) { self.assign_all_keys() } else { crash() }
+    }
+
+    fn assign_all_keys(&self) -> Request {
+        let keys: Vec<&String> = self.highest.keys().collect();
+        Request { f: "assign", value: Some(json!(keys)) }
+    }
+}
+
+fn crash() -> Request {
+    Request { f: "crash", value: None }
 }
 
 impl FinalOperations for FinalPolls {
@@ -117,10 +138,13 @@ impl FinalOperations for FinalPolls {
         if self.highest.is_empty() {
             return None;
         }
-        let crash = Request { f: "crash", value: None };
         let Some(last) = last else {
-            return Some((Duration::ZERO, if self.catch_up.is_some() { poll() } else { crash }));
+            let first = if self.catch_up.is_some() { poll() } else { self.list_or_crash() };
+            return Some((Duration::ZERO, first));
         };
+        if last.f == "assign" && !self.readers.contains_key(&worker) {
+            return Some((Duration::ZERO, crash()));
+        }
         if let Some(catch_up) = &mut self.catch_up
             && last.f == "poll"
             && !self.readers.contains_key(&worker)
@@ -128,7 +152,7 @@ impl FinalOperations for FinalPolls {
             return Some(if catch_up.continues_after(last) {
                 (LONGEST_GAP, poll())
             } else {
-                (Duration::ZERO, crash)
+                (Duration::ZERO, self.list_or_crash())
             });
         }
         let reader = self
@@ -136,10 +160,7 @@ impl FinalOperations for FinalPolls {
             .entry(worker)
             .or_insert_with(|| FinalPoller::new(last.time, &self.highest));
         match last.f {
-            "crash" => {
-                let keys: Vec<&String> = self.highest.keys().collect();
-                return Some((Duration::ZERO, Request { f: "assign", value: Some(json!(keys)) }));
-            }
+            "crash" => return Some((Duration::ZERO, self.assign_all_keys())),
             "assign" => return Some((Duration::ZERO, poll())),
             _ => {}
         }

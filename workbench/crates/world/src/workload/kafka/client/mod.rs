@@ -179,7 +179,7 @@ impl Session for LogSession {
     }
 
     fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {
-        Some(Box::new(FinalPolls::new(self.is_final.clone(), self.strict)))
+        Some(Box::new(FinalPolls::new(self.is_final.clone(), self.strict, self.resumes)))
     }
 }
 
