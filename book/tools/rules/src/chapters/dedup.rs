@@ -12,9 +12,7 @@ pub const RULES: &[Rule] = rules![
 ];
 
 fn a_lost_transaction_is_retried(cluster: &mut Cluster) {
-    if start(cluster) == Follower::Rejects {
-        return;
-    }
+    start_with_forwarding(cluster);
     let request = cluster.submit_for("n1", "n0");
     cluster.lose("n1", "n0");
     let why = "The transaction doesn't succeed, although only its first attempt was lost.";
@@ -22,9 +20,7 @@ fn a_lost_transaction_is_retried(cluster: &mut Cluster) {
 }
 
 fn a_node_without_a_leader_backs_off_and_retries(cluster: &mut Cluster) {
-    if start(cluster) == Follower::Rejects {
-        return;
-    }
+    start_with_forwarding(cluster);
     cluster.restart("n1");
     let request = cluster.submit("n1", 1);
     cluster.replicate("n0", &["n1", "n2"]);
@@ -33,32 +29,13 @@ fn a_node_without_a_leader_backs_off_and_retries(cluster: &mut Cluster) {
     require(cluster.succeeds_without_faults(request), why);
 }
 
-/// What a follower does with a client's transaction.
-#[derive(PartialEq)]
-enum Follower {
-    Forwards,
-    /// It replies with a definite error, and leaves the retry to the client. So it has no attempts of its own.
-    Rejects,
-}
-
-const MUST_FORWARD: &str =
-    "n1 doesn't serve its client. Let a follower forward transactions to its leader.";
-
-/// Starts three nodes, and finds out what n1 does with a transaction while n0 leads.
-fn start(cluster: &mut Cluster) -> Follower {
+/// Starts three nodes, and checks that n1 forwards transactions to its leader, n0.
+pub fn start_with_forwarding(cluster: &mut Cluster) {
     cluster.start_with_leader(3);
     cluster.summarise("n1 forwards a transaction, which succeeds.", |cluster| {
         let request = cluster.submit("n1", 1);
-        if cluster.is_rejected(request) && cluster.link("n1", "n0").next().is_none() {
-            return Follower::Rejects;
-        }
-        assume(cluster.succeeds_without_faults(request), MUST_FORWARD);
+        let why = "n1 doesn't serve its client. Let a follower forward transactions to its leader.";
+        assume(cluster.succeeds_without_faults(request), why);
         cluster.replicate("n0", &["n1", "n2"]);
-        Follower::Forwards
-    })
-}
-
-/// Starts three nodes, and checks that n1 forwards transactions to its leader, n0.
-pub fn start_with_forwarding(cluster: &mut Cluster) {
-    assume(start(cluster) == Follower::Forwards, MUST_FORWARD);
+    });
 }

@@ -17,15 +17,14 @@ const FIGURE_8: &str = "a_majority_does_not_commit_an_entry_from_an_earlier_term
 const RARE_HEARTBEATS: &str = "a_heartbeat_arrives_before_the_timer_expires";
 const RESTARTED_VOTER: &str = "a_restarted_voter_elects_no_second_leader";
 
-const REJECTING_LEADER: &[Twist] = &[EmptyEntryPerTerm, RejectsBeforeOwnEntry, MaxBatch(64)];
-const WAITING_LEADER: &[Twist] = &[EmptyEntryPerTerm, WaitsForOwnEntry, MaxBatch(64)];
+const REJECTING_LEADER: &[Twist] = &[EmptyEntryPerTerm, RejectsBeforeOwnEntry];
+const WAITING_LEADER: &[Twist] = &[EmptyEntryPerTerm, WaitsForOwnEntry];
 
 /// Correct designs, each with the last challenge that it meets.
-const DESIGNS: [(&str, &[Twist]); 21] = [
+const DESIGNS: [(&str, &[Twist]); 20] = [
     ("raft-dedup", &[]),
     ("raft-dedup", &[Batches]),
     ("raft-dedup", &[StepsBackByOne]),
-    ("raft-dedup", &[NoForwarding]),
     ("raft-dedup", &[PreVote, EmptyEntryPerTerm]),
     ("raft-dedup", REJECTING_LEADER),
     ("raft-dedup", WAITING_LEADER),
@@ -48,8 +47,9 @@ const DESIGNS: [(&str, &[Twist]); 21] = [
     ),
 ];
 
+/// Unless the twists have another limit, batches have the chapter's.
 fn raft(twists: &[Twist]) -> Subject {
-    twisted_subject::<raft::Server, Twist>([twists, &[Claims]].concat().leak())
+    twisted_subject::<raft::Server, Twist>([twists, &[Claims, MaxBatch(64)]].concat().leak())
 }
 
 fn registers(twists: &'static [registers::Twist]) -> Subject {
@@ -158,11 +158,23 @@ fn outcome(name: &str, twists: &[Twist]) -> Outcome {
 }
 
 #[test]
-fn a_leader_may_wait_for_its_no_op_entry_and_a_follower_may_reject_clients() {
-    for design in [REJECTING_LEADER, WAITING_LEADER, &[NoForwarding]] {
+fn a_leader_may_wait_for_its_no_op_entry() {
+    for design in [REJECTING_LEADER, WAITING_LEADER] {
         for rule in rules_of("raft-dedup") {
             assert_eq!(rule.test(&raft(design)), Outcome::Passed, "{design:?}: {rule}");
         }
+    }
+}
+
+#[test]
+fn a_test_that_cannot_reach_its_situation_does_not_pass() {
+    for (name, design) in [
+        (FIGURE_8, &[EmptyEntryPerTerm, MaxBatch(usize::MAX), Batches, Figure8][..]),
+        ("a_lost_transaction_is_retried", &[NoForwarding]),
+        ("a_node_without_a_leader_backs_off_and_retries", &[NoForwarding]),
+    ] {
+        let outcome = outcome(name, design);
+        assert!(matches!(outcome, Outcome::NotTested(_)), "{name}: {outcome:?}");
     }
 }
 
@@ -279,6 +291,7 @@ fn a_server_that_runs_away_fails_with_the_steps_so_far() {
     let outcome = rules_of("raft-election")[0].test(&subject);
     let Outcome::OtherBug(story) = outcome else { panic!("{outcome:?}") };
     assert!(story.contains("nodes start") && story.contains("n0 is asking for more"), "{story}");
+    assert!(!story.contains("Look for"), "{story}");
 }
 
 /// A server whose `init` never stops recursing.
