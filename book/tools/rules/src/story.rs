@@ -9,6 +9,33 @@ use common::Mutex;
 #[derive(Clone, Default)]
 pub struct Story(pub Arc<Mutex<Vec<String>>>);
 
+impl Story {
+    pub fn note(&self, step: impl Into<String>) {
+        self.0.lock().push(step.into());
+    }
+
+    pub fn clear(&self) {
+        self.0.lock().clear();
+    }
+
+    /// Omits all but the last few steps.
+    pub fn shorten(&self) {
+        const KEPT: usize = 6;
+        let mut steps = self.0.lock();
+        if let omitted @ 2.. = steps.len().saturating_sub(KEPT) {
+            steps.splice(..omitted, ["(Earlier steps are omitted.)".to_owned()]);
+        }
+    }
+
+    /// Runs several steps, and lists them only if the test ends in one of them.
+    pub fn list_only_on_failure<T>(&self, steps: impl FnOnce() -> T) -> T {
+        let length = self.0.lock().len();
+        let result = steps();
+        self.0.lock().truncate(length);
+        result
+    }
+}
+
 /// Formats the steps as a numbered list.
 impl fmt::Display for Story {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {

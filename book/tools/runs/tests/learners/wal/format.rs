@@ -1,5 +1,7 @@
 //! The records of the write-ahead logs, as lines or as binary frames.
 
+use std::hint::black_box;
+
 use serde::{Deserialize, Serialize};
 
 use super::Twist::{self, *};
@@ -8,7 +10,7 @@ use crate::design::Twists;
 /// The length and the checksum of a binary frame.
 const HEADER: usize = 8;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Record {
     pub is_commit: bool,
     pub key: String,
@@ -21,14 +23,18 @@ pub fn encode(record: &Record, twists: Twists<Twist>) -> Vec<u8> {
         let body =
             [&[record.is_commit.into()][..], &record.number.to_le_bytes(), record.key.as_bytes()]
                 .concat();
-        return [&(body.len() as u32).to_le_bytes()[..], &crc32(&body).to_le_bytes(), &body]
-            .concat();
+        return [
+            &(body.len() as u32).to_le_bytes()[..],
+            &checksum(&body, twists).to_le_bytes(),
+            &body,
+        ]
+        .concat();
     }
     let json = serde_json::to_string(record).unwrap();
     if twists.has(NoChecksum) {
         return format!("{json}\n").into();
     }
-    format!("{};{json}\n", crc32(json.as_bytes())).into()
+    format!("{};{json}\n", checksum(json.as_bytes(), twists)).into()
 }
 
 /// The length of the first record, and that record unless it is damaged.
@@ -40,10 +46,10 @@ pub fn decode(bytes: &[u8], twists: Twists<Twist>) -> (usize, Option<Record>) {
         };
     }
     let line = bytes.split_inclusive(|byte| *byte == b'\n').next().unwrap_or_default();
-    (line.len(), decode_line(line, twists))
+    (line.len(), decode_line(line, line.len() == bytes.len(), twists))
 }
 
-fn decode_line(line: &[u8], twists: Twists<Twist>) -> Option<Record> {
+fn decode_line(line: &[u8], is_last: bool, twists: Twists<Twist>) -> Option<Record> {
     let line = str::from_utf8(line).ok()?;
     if !line.ends_with('\n') && !twists.has(NewlineIsOptional) {
         return None;
@@ -51,21 +57,25 @@ fn decode_line(line: &[u8], twists: Twists<Twist>) -> Option<Record> {
     if twists.has(NoChecksum) {
         return serde_json::from_str(line).ok();
     }
-    let (checksum, json) = line.trim_end_matches('\n').split_once(';')?;
+    let (stored, json) = line.trim_end_matches('\n').split_once(';')?;
     let record: Record = serde_json::from_str(json).ok()?;
-    let is_unchecked = record.is_commit && twists.has(CommitsHaveNoChecksum);
-    (is_unchecked || checksum.parse() == Ok(crc32(json.as_bytes()))).then_some(record)
+    let is_unchecked = record.is_commit && twists.has(CommitsHaveNoChecksum)
+        || !is_last && twists.has(ChecksOnlyLastRecord);
+    (is_unchecked || stored.parse() == Ok(checksum(json.as_bytes(), twists))).then_some(record)
 }
 
 fn decode_frame(bytes: &[u8], twists: Twists<Twist>) -> Option<(usize, Record)> {
     let (length, rest) = bytes.split_first_chunk()?;
-    let (checksum, rest) = rest.split_first_chunk()?;
+    let (stored, rest) = rest.split_first_chunk()?;
     let length = u32::from_le_bytes(*length) as usize;
+    if twists.has(AllocatesLength) {
+        black_box(vec![0_u8; length]);
+    }
     let body = if twists.has(NoLengthCheck) { &rest[..length] } else { rest.get(..length)? };
     if body.is_empty() && !twists.has(AcceptsEmptyRecord) {
         return None;
     }
-    if u32::from_le_bytes(*checksum) != crc32(body) && !twists.has(NoChecksum) {
+    if u32::from_le_bytes(*stored) != checksum(body, twists) && !twists.has(NoChecksum) {
         return None;
     }
 
@@ -75,13 +85,33 @@ fn decode_frame(bytes: &[u8], twists: Twists<Twist>) -> Option<(usize, Record)> 
     Some((HEADER + length, Record { is_commit, key, number: u64::from_le_bytes(*number) }))
 }
 
-fn crc32(bytes: &[u8]) -> u32 {
-    let mut crc = u32::MAX;
-    for byte in bytes {
-        crc ^= u32::from(*byte);
-        for _ in 0..8 {
-            crc = if crc & 1 == 1 { (crc >> 1) ^ 0xedb8_8320 } else { crc >> 1 };
-        }
+fn checksum(body: &[u8], twists: Twists<Twist>) -> u32 {
+    /// A binary record has its kind and its number before its key.
+    const KEY_START: usize = 9;
+    if twists.has(ChecksumIsSum) {
+        body.iter().copied().map(u32::from).sum()
+    } else if twists.has(KindOutsideChecksum) {
+        crc32(&body[1..])
+    } else if twists.has(KeyOutsideChecksum) {
+        crc32(&body[..body.len().min(KEY_START)])
+    } else if twists.has(ChecksumCoversOnlyStart) {
+        crc32(&body[..body.len().min(100)])
+    } else {
+        crc32(body)
     }
-    !crc
+}
+
+fn crc32(bytes: &[u8]) -> u32 {
+    // The crash test replays megabytes, which would take long bit by bit.
+    const TABLE: &[u32; 256] = &{
+        let mut table = [0; 256];
+        let mut step = 0;
+        while step < 256 * 8 {
+            let crc = if step % 8 == 0 { step as u32 / 8 } else { table[step / 8] };
+            table[step / 8] = if crc & 1 == 1 { (crc >> 1) ^ 0xedb8_8320 } else { crc >> 1 };
+            step += 1;
+        }
+        table
+    };
+    !bytes.iter().fold(u32::MAX, |crc, byte| TABLE[usize::from(crc as u8 ^ byte)] ^ (crc >> 8))
 }

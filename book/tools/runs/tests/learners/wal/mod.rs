@@ -3,6 +3,9 @@
 mod format;
 mod server;
 
+use std::env;
+use std::process::Command;
+
 use book_rules::{Outcome, rules_of};
 
 use self::server::Server;
@@ -26,6 +29,18 @@ enum Twist {
     RejectsDamageInTheMiddle,
     /// A snapshot replaces the records once they take more space than the last snapshot.
     Compacts,
+    /// With [`Compacts`]. A snapshot consists of records, and not of JSON.
+    SnapshotOfRecords,
+    /// With [`Compacts`]. The first snapshot needs a megabyte of records.
+    CompactsLate,
+    CompactsAtStart,
+    /// The file starts with a header, which recovery requires.
+    Header,
+    /// `Drop` appends a mark, and recovery rejects damage in a log with that mark.
+    MarksCleanShutdown,
+    ExitsAfterFailure,
+    /// A commit of a lower offset is logged, but changes nothing.
+    KeepsHighestCommit,
     // Bugs.
     NeverSyncs,
     /// With [`GroupCommit`]. No request waits for its group's sync.
@@ -46,10 +61,38 @@ enum Twist {
     /// Recovery treats a file that isn't valid UTF-8 as empty.
     DecodesWholeFile,
     ReplaysOnlyFirstCommit,
+    ReplaysOnlyLastCommit,
+    /// Replay keeps the latest commit if the running node keeps the highest, and the other way round.
+    ReplaysOtherCommit,
     CommitsHaveNoChecksum,
+    ChecksOnlyLastRecord,
+    ChecksumIsSum,
+    ChecksumCoversOnlyStart,
+    /// With [`Binary`].
+    KindOutsideChecksum,
+    /// With [`Binary`].
+    KeyOutsideChecksum,
+    /// With [`Binary`]. Recovery allocates a buffer before it has checked the length.
+    AllocatesLength,
+    /// With [`Header`]. The header isn't written atomically.
+    AppendsHeader,
+    ExitsOnDamage,
+    SyncsOnlyAfterDamage,
+    /// The memory changes before the disk. That is correct with [`ExitsAfterFailure`].
+    AppliesFirst,
+    IgnoresFailure,
+    /// A failed sync gets a definite error, although its record may survive.
+    RejectsAfterFailure,
+    /// A compaction truncates the log, and then appends the snapshot.
+    CompactsInPlace,
+    OverwritesWithSnapshot,
+    SnapshotIsEmpty,
+    SnapshotOmitsCommits,
+    /// With [`Compacts`]. A snapshot follows every 100 records, or every 500 with [`CompactsLate`].
+    CompactsByCount,
 }
 
-const CORRECT: [(&str, &[Twist]); 7] = [
+const CORRECT: [(&str, &[Twist]); 15] = [
     ("lines with checksums", &[]),
     ("binary frames", &[Binary]),
     ("group commit", &[GroupCommit]),
@@ -57,21 +100,33 @@ const CORRECT: [(&str, &[Twist]); 7] = [
     ("seals a torn line", &[SkipsDamage, SealsTornLine]),
     ("doesn't start after damage in the middle", &[RejectsDamageInTheMiddle]),
     ("compaction", &[Compacts]),
+    ("compaction of binary frames", &[Binary, Compacts, SnapshotOfRecords]),
+    ("compaction after a megabyte", &[Compacts, CompactsLate]),
+    ("compaction at each start", &[CompactsAtStart]),
+    ("group commit and compaction", &[GroupCommit, Compacts]),
+    (
+        "group commit and compaction of binary frames",
+        &[Binary, GroupCommit, Compacts, SnapshotOfRecords],
+    ),
+    ("a header, and the highest commit", &[Header, KeepsHighestCommit]),
+    ("a clean-shutdown mark", &[MarksCleanShutdown]),
+    ("applies first, but exits if the disk fails", &[AppliesFirst, ExitsAfterFailure]),
 ];
 
-const DURABILITY: &str = "a_reply_reveals_only_durable_changes";
 const COST: &str = "a_send_costs_the_same_however_long_the_log_is";
-const RECOVERY: &str = "recovery_discards_a_damaged_record";
+const RECOVERY: &str = "the_node_recovers_from_every_crash";
+const FAILED_SYNC: &str = "no_reply_reveals_a_change_whose_sync_has_failed";
 
 /// The bugs that a sweep finds, each with the first rule that it breaks.
-const FOUND_BY_SWEEP: [(&str, &[Twist], &str); 8] = [
-    ("never syncs", &[NeverSyncs], DURABILITY),
-    ("acknowledges before the group's sync", &[GroupCommit, RepliesAtOnce], DURABILITY),
-    ("syncs before it appends", &[SyncsBeforeAppend], DURABILITY),
-    ("doesn't sync committed offsets", &[CommitsNotSynced], DURABILITY),
+const FOUND_BY_SWEEP: [(&str, &[Twist], &str); 9] = [
+    ("never syncs", &[NeverSyncs], RECOVERY),
+    ("acknowledges before the group's sync", &[GroupCommit, RepliesAtOnce], RECOVERY),
+    ("syncs before it appends", &[SyncsBeforeAppend], RECOVERY),
+    ("doesn't sync committed offsets", &[CommitsNotSynced], RECOVERY),
     ("doesn't truncate the torn tail", &[KeepsTornTail], RECOVERY),
     ("skips damage, and appends after it", &[SkipsDamage], RECOVERY),
     ("panics on a torn tail", &[PanicsOnDamage], RECOVERY),
+    ("replays only the last commit", &[ReplaysOnlyLastCommit], RECOVERY),
     ("has no length check", &[Binary, NoLengthCheck], RECOVERY),
 ];
 
@@ -80,16 +135,51 @@ const FOUND_BY_RULE: [(&str, &[Twist], &str); 5] = [
     ("binary, without a checksum", &[Binary, NoChecksum], RECOVERY),
     ("JSON, without a checksum", &[NoChecksum], RECOVERY),
     ("accepts a header of zeros", &[Binary, AcceptsEmptyRecord], RECOVERY),
-    ("lets polls see unsynced messages", &[GroupCommit, ReadsDoNotWait], DURABILITY),
+    ("lets polls see unsynced messages", &[GroupCommit, ReadsDoNotWait], RECOVERY),
     ("rewrites everything with `save`", &[SavesEverything], COST),
 ];
 
 /// More bugs for the rule tests. A sweep finds them rarely or never.
-const RARE: [(&str, &[Twist], &str); 4] = [
+const RARE: [(&str, &[Twist], &str); 27] = [
     ("accepts a record without its newline", &[NewlineIsOptional], RECOVERY),
     ("decodes the whole file as text", &[DecodesWholeFile], RECOVERY),
-    ("replays only the first commit", &[ReplaysOnlyFirstCommit], DURABILITY),
+    ("replays only the first commit", &[ReplaysOnlyFirstCommit], RECOVERY),
     ("doesn't check the checksums of commits", &[CommitsHaveNoChecksum], RECOVERY),
+    ("keeps the latest commit, but replays the highest", &[ReplaysOtherCommit], RECOVERY),
+    (
+        "keeps the highest commit, but replays the latest",
+        &[KeepsHighestCommit, ReplaysOtherCommit],
+        RECOVERY,
+    ),
+    ("has a sum as its checksum", &[ChecksumIsSum], RECOVERY),
+    ("checks only the start of a long record", &[Binary, ChecksumCoversOnlyStart], RECOVERY),
+    ("doesn't check a record's kind", &[Binary, KindOutsideChecksum], RECOVERY),
+    ("doesn't check a record's key", &[Binary, KeyOutsideChecksum], RECOVERY),
+    ("allocates a damaged length", &[Binary, AllocatesLength], RECOVERY),
+    ("requires a header that a crash can damage", &[Header, AppendsHeader], RECOVERY),
+    ("doesn't sync what it has recovered", &[SyncsOnlyAfterDamage], RECOVERY),
+    ("checks only a group's last record", &[GroupCommit, ChecksOnlyLastRecord], RECOVERY),
+    (
+        "doesn't start after damage within a group",
+        &[GroupCommit, RejectsDamageInTheMiddle],
+        RECOVERY,
+    ),
+    (
+        "shows unsynced messages, and syncs in `Drop`",
+        &[GroupCommit, ReadsDoNotWait, MarksCleanShutdown],
+        RECOVERY,
+    ),
+    ("compacts in place", &[Compacts, CompactsInPlace], RECOVERY),
+    ("compacts in place after a megabyte", &[Compacts, CompactsLate, CompactsInPlace], RECOVERY),
+    ("compacts in place when it starts", &[CompactsAtStart, CompactsInPlace], RECOVERY),
+    ("overwrites its log with a snapshot", &[Compacts, OverwritesWithSnapshot], RECOVERY),
+    ("takes an empty snapshot", &[Compacts, CompactsLate, SnapshotIsEmpty], RECOVERY),
+    ("omits commits from its snapshot", &[Compacts, CompactsLate, SnapshotOmitsCommits], RECOVERY),
+    ("takes a snapshot every 100 records", &[Compacts, CompactsByCount], COST),
+    ("takes a snapshot every 500 records", &[Compacts, CompactsByCount, CompactsLate], COST),
+    ("doesn't write ahead", &[AppliesFirst], FAILED_SYNC),
+    ("ignores a failed sync", &[IgnoresFailure], FAILED_SYNC),
+    ("says that a failed sync had no effect", &[RejectsAfterFailure], FAILED_SYNC),
 ];
 
 pub fn add(table: &mut Table) {
@@ -128,4 +218,37 @@ fn each_wrong_log_breaks_the_rule_that_forbids_its_bug() {
             "{does}: {rule}: {outcome:?}"
         );
     }
+}
+
+#[test]
+fn a_failure_shows_the_operation_the_damage_and_the_result() {
+    let Some((_, Outcome::Broken(story))) = first_unmet_rule(&[NoChecksum]) else { panic!() };
+    for words in [
+        r#"n0 appends `{"is_commit":false,"key":"7","number":12}\n`"#,
+        "In the 42 unsynced bytes, it flips a bit of byte 27.",
+        r#"They are now `{"is_commit":false,"key":"6","number":12}\n`"#,
+        r#"n0 has the message 12 at offset 0 of key "6", but no client sent it to that key."#,
+    ] {
+        assert!(story.contains(words), "{story}");
+    }
+    assert!(story.lines().count() < 16, "{story}");
+}
+
+#[test]
+fn a_node_that_exits_during_recovery_fails_with_its_steps() {
+    // The exit ends the process, so the test runs itself as a child.
+    const IS_CHILD: &str = "EXIT_DURING_RECOVERY";
+    if env::var_os(IS_CHILD).is_some() {
+        first_unmet_rule(&[ExitsOnDamage]);
+        return;
+    }
+    let mut child = Command::new(env::current_exe().unwrap());
+    child.arg("a_node_that_exits_during_recovery_fails_with_its_steps").env(IS_CHILD, "1");
+    let output = child.output().unwrap();
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert!(!output.status.success(), "{stderr}");
+    for words in ["Broken rule", "The power fails", "n0 ends its process, with the status 0"] {
+        assert!(stderr.contains(words), "{stderr}");
+    }
+    assert!(!stderr.contains("delete"), "{stderr}");
 }
