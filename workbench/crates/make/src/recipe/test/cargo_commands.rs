@@ -43,7 +43,7 @@ pub(super) fn build_node(package: &str) -> Command {
     let mut command = cargo();
     command.args(["build", "--quiet", "--package", package, "--bin", package]);
     // With the workbench's library, cargo plans the same dependencies as for the simulation, so none is compiled again.
-    command.args(["--package", "workbench", "--lib", "--features", "workbench/allocator"]);
+    command.args(["--package", "workbench", "--lib", "--features", "allocator"]);
     command
 }
 
