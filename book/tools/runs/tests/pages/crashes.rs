@@ -1,11 +1,16 @@
 //! What the pages on crashes and pauses show.
 
+use book_runs::make::leave_out_set_up;
 use book_runs::mutations;
-use book_runs::servers::STAGES;
+use book_runs::servers::{STAGES, named};
 use runner::cluster::tasks::Program;
+use workbench::Verdict;
+use workbench::report::message_window::Window;
+use workbench::report::replay::trace;
 use workbench::sweep::judge_seed;
+use world::time::Time;
 
-use crate::small_runs::shrunk;
+use crate::small_runs::{run, shrunk};
 use crate::{keep, make};
 
 /// The commands on these pages that are not those of a solution or a mutation.
@@ -52,4 +57,16 @@ fn the_smallest_run_of_a_log_that_keeps_its_torn_tail_shows_the_damage() {
         assert!(printed.contains(words), "{printed}");
     }
     keep("wal-torn-tail.txt", &printed);
+}
+
+#[test]
+fn a_second_crash_loses_the_record_after_a_torn_tail() {
+    let scenario = include_str!("small_runs/torn-tail.toml");
+    assert_eq!(run(named("kafka-wal"), scenario).results.verdict, Verdict::Valid);
+    let run = run(mutations::named("wal-keeps-tail"), scenario);
+    let printed = run.printed();
+    assert_eq!(run.results.verdict, Verdict::Invalid, "{printed}");
+    let mut window = run.window(Window { from: Time::ZERO, to: Time::from_millis(1100) });
+    leave_out_set_up(&mut window);
+    keep("trace-torn-tail.json", &trace(&window));
 }
