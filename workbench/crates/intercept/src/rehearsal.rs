@@ -9,16 +9,15 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 /// The status of a copy in which the work has returned.
 const RETURNED: i32 = 213;
 
-/// A copy has only the calling thread, so it hangs if it needs a lock that another thread held. It gets this many
-/// seconds, and then a new copy tries again.
-const SECONDS: u32 = 1;
-const ATTEMPTS: usize = 3;
+/// A copy has only the calling thread, so it hangs if it needs a lock that another thread held. So a new copy tries
+/// again after this many seconds. Later attempts get more time, in case the machine is merely busy.
+const SECONDS: [u32; 3] = [1, 3, 10];
 
 /// Whether `work` exits or aborts. It runs only in a copy of this process, so it changes nothing in memory, and prints
 /// nothing. Work that never ends doesn't exit.
 pub fn ends_process(work: impl Fn()) -> bool {
-    for _ in 0..ATTEMPTS {
-        let status = wait_for(start_copy(&work));
+    for seconds in SECONDS {
+        let status = wait_for(start_copy(&work, seconds));
         if libc::WIFEXITED(status) {
             return libc::WEXITSTATUS(status) != RETURNED;
         }
@@ -29,7 +28,7 @@ pub fn ends_process(work: impl Fn()) -> bool {
     false
 }
 
-fn start_copy(work: &impl Fn()) -> libc::pid_t {
+fn start_copy(work: &impl Fn(), seconds: u32) -> libc::pid_t {
     // SAFETY: The copy never returns from this function, and its alarm ends it if it waits for a missing thread.
     let copy = unsafe { libc::fork() };
     assert!(copy >= 0, "cannot copy the process: {}", io::Error::last_os_error());
@@ -40,7 +39,7 @@ fn start_copy(work: &impl Fn()) -> libc::pid_t {
     let no_core_dump = libc::rlimit { rlim_cur: 0, rlim_max: 0 };
     // SAFETY: The limit is initialised. The standard library discards what is written to a closed stream.
     unsafe {
-        libc::alarm(SECONDS);
+        libc::alarm(seconds);
         libc::setrlimit(libc::RLIMIT_CORE, &no_core_dump);
         libc::close(libc::STDOUT_FILENO);
         libc::close(libc::STDERR_FILENO);

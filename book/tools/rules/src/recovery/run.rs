@@ -198,6 +198,9 @@ impl Run<'_> {
 
     /// Rust's `Debug` format is valid JSON for the workload's keys, and for maps and lists of them.
     fn request(&mut self, request: &Request, at_point: AtPoint) {
+        if self.machine.is_none() {
+            return;
+        }
         let State { seen, messages, .. } = &mut self.state;
         match request {
             Request::Send(key) => {
@@ -334,7 +337,9 @@ impl Run<'_> {
         let Some(machine) = &self.machine else { return };
         self.state.next_incarnation = machine.next_incarnation();
         // An exit would end this test too. So it is treated as a kill just before the turn.
-        if self.fails_after.is_some() && ends_process(|| drop(turn(machine))) {
+        // While this thread waits for the rehearsal, it must not be mistaken for a node that sleeps.
+        let rehearse = || ends_process(|| drop(turn(machine)));
+        if self.fails_after.is_some() && self.bench.watchdog.without_rounds(rehearse) {
             self.note("n0 exits, because its disk fails.");
             self.machine = None;
             self.pending.clear();
