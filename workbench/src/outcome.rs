@@ -3,7 +3,7 @@
 //! A checker's [`Verdict`] isn't enough, because a run can end before it is checked. If a node crashes, the run has
 //! failed, although no checker has seen it. If the machine was overloaded, the run says nothing about the nodes.
 //!
-//! [`Outcome::new`] is the only place that decides this. The result is stored with the run, and every sign, colour,
+//! [`RunOutcome::new`] is the only place that decides this. The result is stored with the run, and every sign, colour,
 //! count, headline and exit status comes from it. A sweep or an assessment has the worst outcome of its parts.
 
 use anstyle::{AnsiColor, Style};
@@ -15,7 +15,7 @@ use world::workload::Results;
 /// How a run has ended, ordered from best to worst.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(from = "StoredOutcome", into = "StoredOutcome")]
-pub enum Outcome {
+pub enum RunOutcome {
     /// Every check has passed.
     Passed,
     /// The run proves nothing about the nodes.
@@ -42,35 +42,35 @@ pub enum Fault {
     EndedRun,
 }
 
-impl Outcome {
+impl RunOutcome {
     /// Every outcome, from best to worst.
-    pub const ALL: [Outcome; 5] = [
-        Outcome::Passed,
-        Outcome::Undecided(Doubt::Unknown),
-        Outcome::Undecided(Doubt::NoVerdict),
-        Outcome::Failed(Fault::Invalid),
-        Outcome::Failed(Fault::EndedRun),
+    pub const ALL: [RunOutcome; 5] = [
+        RunOutcome::Passed,
+        RunOutcome::Undecided(Doubt::Unknown),
+        RunOutcome::Undecided(Doubt::NoVerdict),
+        RunOutcome::Failed(Fault::Invalid),
+        RunOutcome::Failed(Fault::EndedRun),
     ];
 
     /// The outcome of a run that has this `verdict`, or else that the nodes have ended with this `incident`.
-    pub fn new(verdict: Option<Verdict>, incident: Option<IncidentKind>) -> Outcome {
+    pub fn new(verdict: Option<Verdict>, incident: Option<IncidentKind>) -> RunOutcome {
         use IncidentKind::{Exit, FailedSetUp, NotReading, Runaway, ServiceCall, Storm};
         match (verdict, incident) {
-            (Some(Verdict::Valid), _) => Outcome::Passed,
-            (Some(Verdict::Invalid), _) => Outcome::Failed(Fault::Invalid),
-            (Some(Verdict::Unknown), _) => Outcome::Undecided(Doubt::Unknown),
+            (Some(Verdict::Valid), _) => RunOutcome::Passed,
+            (Some(Verdict::Invalid), _) => RunOutcome::Failed(Fault::Invalid),
+            (Some(Verdict::Unknown), _) => RunOutcome::Undecided(Doubt::Unknown),
             (None, Some(Exit | FailedSetUp | NotReading | ServiceCall | Storm)) => {
-                Outcome::Failed(Fault::EndedRun)
+                RunOutcome::Failed(Fault::EndedRun)
             }
             // Real nodes might have the time or the memory that these nodes were denied.
-            (None, Some(Runaway)) => Outcome::Undecided(Doubt::NoVerdict),
+            (None, Some(Runaway)) => RunOutcome::Undecided(Doubt::NoVerdict),
             // The user, the machine or the workbench has ended the run.
-            (None, None) => Outcome::Undecided(Doubt::NoVerdict),
+            (None, None) => RunOutcome::Undecided(Doubt::NoVerdict),
         }
     }
 
     /// The outcome of a run that was checked, or that an error has ended.
-    pub fn of(checked: &Result<Results, Error>) -> Outcome {
+    pub fn of(checked: &Result<Results, Error>) -> RunOutcome {
         match checked {
             Ok(results) => results.verdict.into(),
             Err(error) => error.into(),
@@ -78,53 +78,53 @@ impl Outcome {
     }
 
     /// The outcome of a simulation whose node has ended the whole process.
-    pub fn of_abort() -> Outcome {
-        Outcome::new(None, Some(IncidentKind::Exit))
+    pub fn of_abort() -> RunOutcome {
+        RunOutcome::new(None, Some(IncidentKind::Exit))
     }
 
-    /// Whether this is [`Outcome::Failed`].
+    /// Whether this is [`RunOutcome::Failed`].
     pub fn is_failed(self) -> bool {
-        matches!(self, Outcome::Failed(_))
+        matches!(self, RunOutcome::Failed(_))
     }
 
     /// The checkers' verdict. `None` if the run wasn't checked.
     pub fn verdict(self) -> Option<Verdict> {
         match self {
-            Outcome::Passed => Some(Verdict::Valid),
-            Outcome::Undecided(Doubt::Unknown) => Some(Verdict::Unknown),
-            Outcome::Failed(Fault::Invalid) => Some(Verdict::Invalid),
-            Outcome::Undecided(Doubt::NoVerdict) | Outcome::Failed(Fault::EndedRun) => None,
+            RunOutcome::Passed => Some(Verdict::Valid),
+            RunOutcome::Undecided(Doubt::Unknown) => Some(Verdict::Unknown),
+            RunOutcome::Failed(Fault::Invalid) => Some(Verdict::Invalid),
+            RunOutcome::Undecided(Doubt::NoVerdict) | RunOutcome::Failed(Fault::EndedRun) => None,
         }
     }
 
     /// The words that follow a count of runs, as in `3 invalid`.
     pub fn name(self) -> &'static str {
         match self {
-            Outcome::Passed => "valid",
-            Outcome::Undecided(Doubt::Unknown) => "unknown",
-            Outcome::Undecided(Doubt::NoVerdict) => "without verdict",
-            Outcome::Failed(Fault::Invalid) => "invalid",
-            Outcome::Failed(Fault::EndedRun) => "failed early",
+            RunOutcome::Passed => "valid",
+            RunOutcome::Undecided(Doubt::Unknown) => "unknown",
+            RunOutcome::Undecided(Doubt::NoVerdict) => "without verdict",
+            RunOutcome::Failed(Fault::Invalid) => "invalid",
+            RunOutcome::Failed(Fault::EndedRun) => "failed early",
         }
     }
 
     /// The words that follow a single run in a sentence, as in `The run is invalid`.
     pub fn predicate(self) -> &'static str {
         match self {
-            Outcome::Passed => "is valid",
-            Outcome::Undecided(Doubt::Unknown) => "is unknown",
-            Outcome::Undecided(Doubt::NoVerdict) => "has no verdict",
-            Outcome::Failed(Fault::Invalid) => "is invalid",
-            Outcome::Failed(Fault::EndedRun) => "failed",
+            RunOutcome::Passed => "is valid",
+            RunOutcome::Undecided(Doubt::Unknown) => "is unknown",
+            RunOutcome::Undecided(Doubt::NoVerdict) => "has no verdict",
+            RunOutcome::Failed(Fault::Invalid) => "is invalid",
+            RunOutcome::Failed(Fault::EndedRun) => "failed",
         }
     }
 
     /// The colour in a terminal.
     pub fn style(self) -> Style {
         let colour = match self {
-            Outcome::Passed => AnsiColor::Green,
-            Outcome::Undecided(_) => AnsiColor::Yellow,
-            Outcome::Failed(_) => AnsiColor::Red,
+            RunOutcome::Passed => AnsiColor::Green,
+            RunOutcome::Undecided(_) => AnsiColor::Yellow,
+            RunOutcome::Failed(_) => AnsiColor::Red,
         };
         colour.on_default()
     }
@@ -136,21 +136,21 @@ impl Outcome {
 }
 
 /// Nothing is known about a run until it has ended.
-impl Default for Outcome {
-    fn default() -> Outcome {
-        Outcome::Undecided(Doubt::NoVerdict)
+impl Default for RunOutcome {
+    fn default() -> RunOutcome {
+        RunOutcome::Undecided(Doubt::NoVerdict)
     }
 }
 
-impl From<Verdict> for Outcome {
-    fn from(verdict: Verdict) -> Outcome {
-        Outcome::new(Some(verdict), None)
+impl From<Verdict> for RunOutcome {
+    fn from(verdict: Verdict) -> RunOutcome {
+        RunOutcome::new(Some(verdict), None)
     }
 }
 
-impl From<&Error> for Outcome {
-    fn from(error: &Error) -> Outcome {
-        Outcome::new(None, error.incident().map(|incident| incident.kind))
+impl From<&Error> for RunOutcome {
+    fn from(error: &Error) -> RunOutcome {
+        RunOutcome::new(None, error.incident().map(|incident| incident.kind))
     }
 }
 
@@ -165,26 +165,26 @@ enum StoredOutcome {
     Failed,
 }
 
-impl From<Outcome> for StoredOutcome {
-    fn from(outcome: Outcome) -> StoredOutcome {
+impl From<RunOutcome> for StoredOutcome {
+    fn from(outcome: RunOutcome) -> StoredOutcome {
         match outcome {
-            Outcome::Passed => StoredOutcome::Valid,
-            Outcome::Undecided(Doubt::Unknown) => StoredOutcome::Unknown,
-            Outcome::Undecided(Doubt::NoVerdict) => StoredOutcome::NoVerdict,
-            Outcome::Failed(Fault::Invalid) => StoredOutcome::Invalid,
-            Outcome::Failed(Fault::EndedRun) => StoredOutcome::Failed,
+            RunOutcome::Passed => StoredOutcome::Valid,
+            RunOutcome::Undecided(Doubt::Unknown) => StoredOutcome::Unknown,
+            RunOutcome::Undecided(Doubt::NoVerdict) => StoredOutcome::NoVerdict,
+            RunOutcome::Failed(Fault::Invalid) => StoredOutcome::Invalid,
+            RunOutcome::Failed(Fault::EndedRun) => StoredOutcome::Failed,
         }
     }
 }
 
-impl From<StoredOutcome> for Outcome {
-    fn from(stored: StoredOutcome) -> Outcome {
+impl From<StoredOutcome> for RunOutcome {
+    fn from(stored: StoredOutcome) -> RunOutcome {
         match stored {
-            StoredOutcome::Valid => Outcome::Passed,
-            StoredOutcome::Unknown => Outcome::Undecided(Doubt::Unknown),
-            StoredOutcome::NoVerdict => Outcome::Undecided(Doubt::NoVerdict),
-            StoredOutcome::Invalid => Outcome::Failed(Fault::Invalid),
-            StoredOutcome::Failed => Outcome::Failed(Fault::EndedRun),
+            StoredOutcome::Valid => RunOutcome::Passed,
+            StoredOutcome::Unknown => RunOutcome::Undecided(Doubt::Unknown),
+            StoredOutcome::NoVerdict => RunOutcome::Undecided(Doubt::NoVerdict),
+            StoredOutcome::Invalid => RunOutcome::Failed(Fault::Invalid),
+            StoredOutcome::Failed => RunOutcome::Failed(Fault::EndedRun),
         }
     }
 }

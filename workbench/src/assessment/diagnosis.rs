@@ -5,7 +5,7 @@ use world::checker::{Finding, Verdict};
 use world::text::{escape_control, wrap};
 use world::workload::{Explanation, Results};
 
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 use crate::output::panics::not_yet_shown;
 use crate::output::repetition::ShownText;
 use crate::output::rows::Rows;
@@ -24,7 +24,7 @@ const MAX_MESSAGES: u64 = 100_000;
 /// Each text but `problem` consists of whole lines, and may be empty.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Diagnosis {
-    pub outcome: Outcome,
+    pub outcome: RunOutcome,
     /// The reason for the outcome, such as `value 0 was lost`.
     pub problem: String,
     /// The run's events.

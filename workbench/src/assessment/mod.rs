@@ -46,7 +46,7 @@ pub use self::unmet::{FirstFailure, Unmet};
 use crate::checkpoint::{self, Checkpoint, CheckpointKind};
 use crate::options::Options;
 use crate::options::jobs::Jobs;
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::stricter::{fails_strict_check, finding_note, notes_on_seed};
 use crate::output::tally::Tally;
@@ -470,5 +470,10 @@ fn unfinished(part: String, exit: EarlyExit, command: Option<String>) -> Unmet {
         true => Some(IncidentKind::FailedSetUp),
         false => command.is_some().then_some(IncidentKind::Exit),
     };
-    Unmet::Unfinished { part, output: exit.output, command, outcome: Outcome::new(None, incident) }
+    Unmet::Unfinished {
+        part,
+        output: exit.output,
+        command,
+        outcome: RunOutcome::new(None, incident),
+    }
 }

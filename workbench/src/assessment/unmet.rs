@@ -5,7 +5,7 @@ use world::checker::Finding;
 
 use super::diagnosis::Diagnosis;
 use crate::checkpoint::{Checkpoint, CheckpointKind};
-use crate::outcome::{Doubt, Fault, Outcome};
+use crate::outcome::{Doubt, Fault, RunOutcome};
 use crate::output::seed_outcome::SeedOutcome;
 
 pub enum Unmet {
@@ -15,7 +15,7 @@ pub enum Unmet {
         output: String,
         /// The command that reproduces the run, if a node ended the program.
         command: Option<String>,
-        outcome: Outcome,
+        outcome: RunOutcome,
     },
     Run(Box<FirstFailure>),
     /// All runs are valid, but they have shown too little. The text says what is missing.
@@ -104,13 +104,13 @@ impl FirstFailure {
 
 impl Unmet {
     /// Whether the server *fails* its challenge, or has no verdict. The result is never `Passed`.
-    pub fn outcome(&self) -> Outcome {
+    pub fn outcome(&self) -> RunOutcome {
         match self {
             Unmet::Unfinished { outcome, .. } => *outcome,
             Unmet::Run(first) => first.run.outcome,
-            Unmet::BrokenRule(_) => Outcome::Failed(Fault::Invalid),
-            Unmet::NoEvidence(_) | Unmet::UntestedRules(_) => Outcome::Undecided(Doubt::Unknown),
-            Unmet::RuleTestsDoNotCompile(_) => Outcome::Undecided(Doubt::NoVerdict),
+            Unmet::BrokenRule(_) => RunOutcome::Failed(Fault::Invalid),
+            Unmet::NoEvidence(_) | Unmet::UntestedRules(_) => RunOutcome::Undecided(Doubt::Unknown),
+            Unmet::RuleTestsDoNotCompile(_) => RunOutcome::Undecided(Doubt::NoVerdict),
         }
     }
 

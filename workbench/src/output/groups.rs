@@ -292,7 +292,7 @@ mod tests {
         let mut groups = RunGroups::default();
         let mut warnings_after = |findings: &[&str]| {
             let findings = findings.iter().map(|name| (*name).to_owned().into()).collect();
-            let outcome = crate::outcome::Outcome::Passed;
+            let outcome = crate::outcome::RunOutcome::Passed;
             groups.add(&SeedOutcome { outcome, findings, ..SeedOutcome::default() });
             groups.warned().len()
         };

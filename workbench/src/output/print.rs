@@ -10,7 +10,7 @@ use world::workload::{Explanation, Results};
 use super::rows::Rows;
 use super::run_info::RunInfo;
 use super::summary::{outage_entry, summary};
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 use crate::output::stricter::notes_on_run;
 
 /// Renders the summary, with the extra `rows`. `store` and `report` are the paths to print, and `style` colours the verdict.
@@ -48,6 +48,6 @@ pub fn render_places(store: &Path, report: Option<&str>) -> String {
 
 /// Renders the error that has ended a run, and says whether that is a failure.
 pub fn render_no_verdict(error: &Error, seed: u64) -> String {
-    let outcome = if Outcome::from(error).is_failed() { "The run failed" } else { "No verdict" };
+    let outcome = if RunOutcome::from(error).is_failed() { "The run failed" } else { "No verdict" };
     format!("{error}\n\n{outcome}. The seed was {seed}.")
 }

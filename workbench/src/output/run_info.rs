@@ -19,7 +19,7 @@ use super::logged_error::LoggedError;
 use super::panics::panics_in_activity;
 use super::{stored_workload, upgrade};
 use crate::options::{JudgedAs, NamedRace, Options};
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 use crate::store::{RUN, Store};
 
 /// The contents of `run.json`.
@@ -53,7 +53,7 @@ pub struct RunInfo {
     #[serde(default)]
     pub workload_options: WorkloadOptions,
     /// How the run ended.
-    pub outcome: Outcome,
+    pub outcome: RunOutcome,
     /// The error that has kept the run from being checked, if there was one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
@@ -110,7 +110,7 @@ impl RunInfo {
             must_test_restart: options.must_test_restart(),
             targets: options.targets,
             workload_options: options.workload_options.clone(),
-            outcome: ending.map_or_else(Outcome::from, Outcome::from),
+            outcome: ending.map_or_else(RunOutcome::from, RunOutcome::from),
             error: ending.err().map(Error::to_string),
             incident: ending.err().and_then(Error::incident),
             caveats: vec![],

@@ -10,7 +10,7 @@ use world::text::{counted, escape_control};
 use world::time::Time;
 
 use super::labels::{Label, RunMark, SeedFailure};
-use crate::outcome::{Doubt, Outcome};
+use crate::outcome::{Doubt, RunOutcome};
 
 /// How the run of one seed ended: a line of `runs.jsonl`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -18,7 +18,7 @@ pub struct SeedOutcome {
     /// The seed.
     pub seed: u64,
     /// Whether the run has passed, has failed or is undecided.
-    pub outcome: Outcome,
+    pub outcome: RunOutcome,
     /// The checkers' verdict; none if the run did not finish.
     pub verdict: Option<Verdict>,
     /// Why the run did not finish.
@@ -137,7 +137,7 @@ impl SeedOutcome {
 
     /// Whether the run is valid.
     pub fn is_valid(&self) -> bool {
-        self.outcome == Outcome::Passed
+        self.outcome == RunOutcome::Passed
     }
 
     /// Whether the run was checked. The statistics of an unchecked run are meaningless.
@@ -209,10 +209,12 @@ impl SeedOutcome {
             _ if self.is_runaway() => {
                 Some("each attempt to shrink this run would take too much time or memory")
             }
-            Outcome::Undecided(Doubt::Unknown) => {
+            RunOutcome::Undecided(Doubt::Unknown) => {
                 Some("a run whose verdict is unknown can't be shrunk")
             }
-            Outcome::Undecided(Doubt::NoVerdict) => Some("a run without a verdict can't be shrunk"),
+            RunOutcome::Undecided(Doubt::NoVerdict) => {
+                Some("a run without a verdict can't be shrunk")
+            }
             _ if self.is_decided_by(Finding::MISSED_TARGETS) => {
                 Some("targets apply to a whole run, so a run that misses one is not shrunk")
             }
@@ -237,7 +239,8 @@ impl SeedOutcome {
         if let Some(violation) = &self.violation {
             return escape_control(violation).into_owned();
         }
-        if self.outcome == Outcome::Undecided(Doubt::Unknown) && self.finding_names().is_empty() {
+        if self.outcome == RunOutcome::Undecided(Doubt::Unknown) && self.finding_names().is_empty()
+        {
             return "the checks were inconclusive".to_owned();
         }
 

@@ -12,7 +12,7 @@ use world::workload::{Results, WorkloadKind, WorkloadOptions};
 use super::run_info::RunInfo;
 use super::seed_outcome::SeedOutcome;
 use crate::options::{NamedRace, Options};
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 
 pub(crate) type NotesBySeed = BTreeMap<u64, Vec<String>>;
 
@@ -89,7 +89,7 @@ impl FailedRun<'_> {
 
 /// The notes on a single run. `results` is `None` if it has no verdict.
 pub(crate) fn notes_on_run(info: &RunInfo, results: Option<&Results>) -> Vec<String> {
-    if info.outcome == Outcome::Passed {
+    if info.outcome == RunOutcome::Passed {
         return vec![];
     }
     let findings = results.map(Results::findings).unwrap_or_default();

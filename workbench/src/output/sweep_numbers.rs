@@ -7,7 +7,7 @@ use world::checker::{Finding, at_points};
 use world::text::counted;
 
 use super::labels::RunMark;
-use crate::outcome::{Doubt, Fault, Outcome};
+use crate::outcome::{Doubt, Fault, RunOutcome};
 
 /// Faults can keep a correct cluster from serving in many runs, but it must serve in at least one run of this many.
 const RUNS_PER_SERVED_RUN: u64 = 25;
@@ -66,18 +66,18 @@ pub struct Spread {
 
 impl SweepNumbers {
     /// How many runs have this outcome.
-    pub fn count(&self, outcome: Outcome) -> u64 {
+    pub fn count(&self, outcome: RunOutcome) -> u64 {
         match outcome {
-            Outcome::Passed => self.valid,
-            Outcome::Undecided(Doubt::Unknown) => self.unknown,
-            Outcome::Undecided(Doubt::NoVerdict) => self.no_verdict,
-            Outcome::Failed(Fault::Invalid) => self.invalid,
-            Outcome::Failed(Fault::EndedRun) => self.failed_early,
+            RunOutcome::Passed => self.valid,
+            RunOutcome::Undecided(Doubt::Unknown) => self.unknown,
+            RunOutcome::Undecided(Doubt::NoVerdict) => self.no_verdict,
+            RunOutcome::Failed(Fault::Invalid) => self.invalid,
+            RunOutcome::Failed(Fault::EndedRun) => self.failed_early,
         }
     }
 
     /// Counts the runs with each of these `outcomes`, as in `14 valid, 86 invalid`. Omits a count of zero.
-    pub(crate) fn counts_in_words(&self, outcomes: &[Outcome]) -> String {
+    pub(crate) fn counts_in_words(&self, outcomes: &[RunOutcome]) -> String {
         let mut counts = vec![];
         for &outcome in outcomes {
             if let count @ 1.. = self.count(outcome) {
@@ -89,12 +89,12 @@ impl SweepNumbers {
 
     /// The outcome of the worst run. A run that happened to have nothing to judge is ignored, but the runs together must
     /// have shown enough.
-    pub fn outcome(&self) -> Outcome {
-        let worst = Outcome::ALL.into_iter().rfind(|outcome| self.count(*outcome) > 0);
+    pub fn outcome(&self) -> RunOutcome {
+        let worst = RunOutcome::ALL.into_iter().rfind(|outcome| self.count(*outcome) > 0);
         match worst {
             Some(worst) if self.not_passed() > 0 => worst,
-            _ if self.missing_evidence().is_some() => Outcome::Undecided(Doubt::Unknown),
-            _ => Outcome::Passed,
+            _ if self.missing_evidence().is_some() => RunOutcome::Undecided(Doubt::Unknown),
+            _ => RunOutcome::Passed,
         }
     }
 

@@ -14,7 +14,7 @@ use super::seed_outcome::SeedOutcome;
 use super::stricter::{NotesBySeed, notes_on_seed};
 use super::sweep_numbers::{Spread, SweepNumbers};
 use crate::options::Options;
-use crate::outcome::{Doubt, Fault, Outcome};
+use crate::outcome::{Doubt, Fault, RunOutcome};
 
 const MAX_LISTED: usize = 3;
 
@@ -25,7 +25,7 @@ pub struct Tally {
     endless: u64,
     has_runaway: bool,
     /// The number of runs with each outcome.
-    outcomes: BTreeMap<Outcome, u64>,
+    outcomes: BTreeMap<RunOutcome, u64>,
     /// How many runs keep the sweep from passing.
     not_passed: u64,
     lost: u64,
@@ -153,11 +153,11 @@ impl Tally {
         let count = |outcome| self.outcomes.get(&outcome).copied().unwrap_or_default();
         SweepNumbers {
             runs: self.runs,
-            valid: count(Outcome::Passed),
-            invalid: count(Outcome::Failed(Fault::Invalid)),
-            unknown: count(Outcome::Undecided(Doubt::Unknown)),
-            no_verdict: count(Outcome::Undecided(Doubt::NoVerdict)),
-            failed_early: count(Outcome::Failed(Fault::EndedRun)),
+            valid: count(RunOutcome::Passed),
+            invalid: count(RunOutcome::Failed(Fault::Invalid)),
+            unknown: count(RunOutcome::Undecided(Doubt::Unknown)),
+            no_verdict: count(RunOutcome::Undecided(Doubt::NoVerdict)),
+            failed_early: count(RunOutcome::Failed(Fault::EndedRun)),
             lost: self.lost,
             findings: self.findings.clone(),
             msgs_per_op: Spread::of(&self.msgs_per_op),
@@ -180,7 +180,7 @@ impl Tally {
         let notes = self.notes(options);
         let numbers = self.numbers();
         let mut rows = Rows::default();
-        rows.add("Runs", format!("{}: {}", self.runs, numbers.counts_in_words(&Outcome::ALL)));
+        rows.add("Runs", format!("{}: {}", self.runs, numbers.counts_in_words(&RunOutcome::ALL)));
         if let Some(why) = numbers.missing_evidence() {
             rows.add("Verdict", format!("unknown, because {why}"));
         } else if numbers.unjudged() > 0 {

@@ -6,7 +6,7 @@ use world::error::Error;
 use world::json::file::read_value;
 
 use crate::options::Options;
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 use crate::store::{Store, UNFINISHED};
 
 /// The contents of `unfinished.json`. The file is written when a run starts, and removed when its record is complete.
@@ -18,7 +18,7 @@ pub(crate) struct UnfinishedRun {
     pub reproduce: String,
     pub seed: u64,
     #[serde(default)]
-    pub outcome: Outcome,
+    pub outcome: RunOutcome,
     /// The error that has ended the run, if the workbench has survived it.
     pub error: Option<String>,
 }
@@ -29,7 +29,7 @@ impl UnfinishedRun {
             introduction: options.introduction(),
             reproduce: options.reproduce(seed),
             seed,
-            outcome: Outcome::default(),
+            outcome: RunOutcome::default(),
             error: None,
         }
     }
@@ -37,7 +37,7 @@ impl UnfinishedRun {
     pub fn read(store: &Store) -> Result<UnfinishedRun, Error> {
         let mut run: UnfinishedRun = store.read(UNFINISHED, read_value)?;
         if let Some(abort) = store.abort() {
-            run.outcome = Outcome::of_abort();
+            run.outcome = RunOutcome::of_abort();
             run.error = Some(abort);
         }
         Ok(run)

@@ -13,7 +13,7 @@ use world::json::file::{read_list, read_value};
 
 use super::format::Format;
 use crate::options::NamedRace;
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 use crate::store::{RUN, SUMMARY, Store};
 
 /// One more than the largest valid node count. A damaged file can claim a huge count, so we cap the count at this
@@ -116,9 +116,9 @@ fn run_to_v3(run: &mut Json) {
 }
 
 /// The outcome of a run, or of a sweep's line, that has only the keys `verdict` and `incident`. Both may be missing.
-pub(super) fn stored_outcome(run: &Json) -> Outcome {
+pub(super) fn stored_outcome(run: &Json) -> RunOutcome {
     let verdict = Verdict::deserialize(&run["verdict"]).ok();
-    Outcome::new(verdict, IncidentKind::deserialize(&run["incident"]["kind"]).ok())
+    RunOutcome::new(verdict, IncidentKind::deserialize(&run["incident"]["kind"]).ok())
 }
 
 /// Older runs don't say whether they had to test a restart. They did if they had random kills.

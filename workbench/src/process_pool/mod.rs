@@ -38,7 +38,7 @@ pub(crate) use self::process_run::ProcessRun;
 use self::run_progress::describe_runs;
 use self::spoiled::is_shortage;
 use crate::options::Options;
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 
 /// How often a run checks for capacity, reports its usage, and checks whether it has been cancelled.
 const POLL: Duration = Duration::from_millis(20);
@@ -182,7 +182,7 @@ impl ProcessPool {
     pub fn run_seed(&self, options: &Options, seed: u64) -> Result<ProcessRun, Error> {
         let _counted: Vec<_> = self.scopes.iter().map(|scope| scope.runs.clone()).collect();
         let run = self.run_unspoiled(&options.for_seed(seed), seed)?;
-        if Outcome::of(&run.outcome).is_failed() { self.confirm(run) } else { Ok(run) }
+        if RunOutcome::of(&run.outcome).is_failed() { self.confirm(run) } else { Ok(run) }
     }
 
     /// Returns a run of the same seed whose result doesn't depend on other runs, or else `failing` without its verdict.
@@ -196,7 +196,7 @@ impl ProcessPool {
             }
             Overlap::Untested => {
                 let run = self.repeat_alone(failing, Turn::First, ATTEMPTS_ALONE)?;
-                if Outcome::of(&run.outcome).is_failed() {
+                if RunOutcome::of(&run.outcome).is_failed() {
                     *overlap = Overlap::Harmless;
                 } else {
                     *overlap = Overlap::Suspect;
@@ -218,7 +218,7 @@ impl ProcessPool {
         }
         for _ in 0..attempts {
             let run = self.run_once(&failing.options, failing.seed, turn)?;
-            if Outcome::of(&run.outcome).is_failed() {
+            if RunOutcome::of(&run.outcome).is_failed() {
                 return Ok(run);
             }
         }

@@ -1,6 +1,6 @@
 //! An outcome at a glance: a sign, a word and a colour.
 
-use crate::outcome::{Doubt, Fault, Outcome};
+use crate::outcome::{Doubt, Fault, RunOutcome};
 
 /// How a page displays an outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,13 +20,13 @@ impl VerdictSign {
     pub const UNREADABLE: VerdictSign = VerdictSign { word: "Unreadable", ..VerdictSign::NONE };
 
     /// The sign for the outcome of a run or a sweep.
-    pub fn of(outcome: Outcome) -> VerdictSign {
+    pub fn of(outcome: RunOutcome) -> VerdictSign {
         let (class, sign, word) = match outcome {
-            Outcome::Passed => ("valid", "✓", "Valid"),
-            Outcome::Undecided(Doubt::Unknown) => ("unknown", "?", "Unknown"),
-            Outcome::Undecided(Doubt::NoVerdict) => return VerdictSign::NONE,
-            Outcome::Failed(Fault::Invalid) => ("invalid", "✗", "Invalid"),
-            Outcome::Failed(Fault::EndedRun) => ("invalid", "✗", "Failed"),
+            RunOutcome::Passed => ("valid", "✓", "Valid"),
+            RunOutcome::Undecided(Doubt::Unknown) => ("unknown", "?", "Unknown"),
+            RunOutcome::Undecided(Doubt::NoVerdict) => return VerdictSign::NONE,
+            RunOutcome::Failed(Fault::Invalid) => ("invalid", "✗", "Invalid"),
+            RunOutcome::Failed(Fault::EndedRun) => ("invalid", "✗", "Failed"),
         };
         VerdictSign { class, sign, word }
     }

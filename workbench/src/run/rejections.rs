@@ -23,7 +23,7 @@ use world::time::Time;
 
 use super::lost_topology::lost_topology;
 use super::{FinishedRun, KeptJournal};
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 use crate::output::panics::log_lines;
 use crate::output::repetition::ShownText;
 use crate::output::rows::Rows;
@@ -154,7 +154,7 @@ impl Rejections {
 
     /// Like [`Self::of`], for a violation that was complete at the time `violation`.
     pub(crate) fn before(run: &FinishedRun, violation: Time) -> Rejections {
-        let (nodes, is_valid) = (&run.info.nodes, run.info.outcome == Outcome::Passed);
+        let (nodes, is_valid) = (&run.info.nodes, run.info.outcome == RunOutcome::Passed);
         // In a valid run, the other rejections did no harm.
         let mut found = Rejections { only_serde: is_valid, ..Rejections::default() };
         for (index, node) in nodes.iter().enumerate() {

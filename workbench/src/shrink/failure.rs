@@ -7,7 +7,7 @@ use world::error::Error;
 use world::workload::Results;
 
 use super::case::Case;
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 use crate::output::labels::SeedFailure;
 
 /// How a run failed.
@@ -63,7 +63,7 @@ impl FailureKind {
             Error::Storm(_) => FailureKind::Storm,
             _ => FailureKind::NodeFailed,
         };
-        Outcome::from(error).is_failed().then_some(kind)
+        RunOutcome::from(error).is_failed().then_some(kind)
     }
 }
 

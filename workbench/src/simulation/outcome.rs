@@ -15,7 +15,7 @@ use world::workload::Results;
 use super::warnings::{FILE, PROCESS_ID, STRAY_TASK, THREAD};
 use super::{check_server, simulate};
 use crate::options::Options;
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 use crate::run::check;
 
 const REAL_RUN: &str = "For a verdict on this server, use `make run`.";
@@ -40,7 +40,7 @@ pub(crate) fn outcome(
     isolation: Isolation,
 ) -> Result<Results, Error> {
     let run = EndedSimulation { program, options, seed };
-    let has_failed = Outcome::of(&checked).is_failed();
+    let has_failed = RunOutcome::of(&checked).is_failed();
     let is_valid = checked.as_ref().is_ok_and(|results| results.verdict == Verdict::Valid);
 
     let withheld = if (has_failed || checked.is_ok()) && run.has_missed_clock_fault() {

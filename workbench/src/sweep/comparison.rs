@@ -8,7 +8,7 @@ use world::compact::CollectCompact;
 use world::error::Error;
 use world::text::{counted, truncate, wrap};
 
-use crate::outcome::{Doubt, Fault, Outcome};
+use crate::outcome::{Doubt, Fault, RunOutcome};
 use crate::output::seed_outcome::SeedOutcome;
 
 const MAX_LISTED_SEEDS: usize = 3;
@@ -91,9 +91,9 @@ impl Comparison {
         let mut rows = vec![("Valid", self.each(|runs| runs.share(SeedOutcome::is_valid)))];
         // The other runs are invalid.
         for (label, outcome) in [
-            ("Unknown", Outcome::Undecided(Doubt::Unknown)),
-            ("Without verdict", Outcome::Undecided(Doubt::NoVerdict)),
-            ("Failed early", Outcome::Failed(Fault::EndedRun)),
+            ("Unknown", RunOutcome::Undecided(Doubt::Unknown)),
+            ("Without verdict", RunOutcome::Undecided(Doubt::NoVerdict)),
+            ("Failed early", RunOutcome::Failed(Fault::EndedRun)),
         ] {
             if self.pairs.iter().flatten().any(|run| run.outcome == outcome) {
                 rows.push((label, self.each(|runs| runs.share(|run| run.outcome == outcome))));

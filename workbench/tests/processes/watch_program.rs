@@ -105,7 +105,7 @@ fn a_failing_program_is_shrunk_and_its_fix_is_noticed() {
     assert!(finished.stdout.contains("./node has changed."), "{}", finished.stdout);
     assert_eq!(names_in(&finished.folder.path().join("project")), ["lib", "node"]);
     let left = kept.ancestors().nth(2).expect("the folder of the watch");
-    assert_eq!(names_in(left), ["smallest.toml"], "a printed command names it");
+    assert_eq!(names_in(left), [".smallest.sha256", "smallest.toml"], "a printed command names it");
 }
 
 fn a_crash_is_shown_at_once_and_then_shrunk() {

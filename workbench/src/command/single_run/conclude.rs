@@ -11,7 +11,7 @@ use world::workload::{Explanation, Results};
 use crate::assessment::Diagnosis;
 use crate::command::subprocess::updates::{self, Update};
 use crate::options::Options;
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 use crate::output::print::{render_places, render_summary};
 use crate::output::run_info::RunInfo;
 use crate::output::stricter::race_note;
@@ -61,7 +61,7 @@ pub fn conclude(
 /// Writes the history and, unless the run is valid, an excerpt of the logs.
 fn write_record(run: &FinishedRun, store: &Store, console: &Console) -> Result<(), Error> {
     console.patiently("writing the record", || run.write_record(store))?;
-    if run.info.outcome != Outcome::Passed
+    if run.info.outcome != RunOutcome::Passed
         && let Some(logs) = RunLogs::of(run)
     {
         logs.write(store)?;
@@ -91,7 +91,7 @@ fn send_diagnosis(
 ) -> Result<(), Error> {
     /// The rest of the failure must fit on the same screen.
     const MAX_LOG_LINES: usize = 5;
-    if !updates::are_requested() || run.info.outcome == Outcome::Passed {
+    if !updates::are_requested() || run.info.outcome == RunOutcome::Passed {
         return Ok(());
     }
     let mut diagnosis = Diagnosis::of(run, explanation);

@@ -29,7 +29,7 @@ use self::conclude::{conclude, print_what_is_left};
 use self::scenario_file::write_scenario;
 use crate::command::subprocess::updates::{self, Update};
 use crate::options::{NamedRace, Options};
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 use crate::output::panics::panics;
 use crate::output::print::render_no_verdict;
 use crate::output::stricter::race_note;
@@ -56,7 +56,7 @@ pub(crate) trait Host: Send {
 }
 
 pub(crate) struct RunExit {
-    pub outcome: Outcome,
+    pub outcome: RunOutcome,
     pub status: u8,
     /// Whether the run got past its set-up and then failed in a way that a smaller run could reproduce.
     is_shrinkable: bool,
@@ -79,7 +79,7 @@ impl RunExit {
 
     /// Whether the run is worth debugging: it hasn't passed, and wasn't rejected or interrupted.
     fn needs_debugging(&self) -> bool {
-        self.outcome != Outcome::Passed && self.status == self.outcome.exit_status()
+        self.outcome != RunOutcome::Passed && self.status == self.outcome.exit_status()
     }
 
     /// If the run can be shrunk, prints the command to do so. `options` are the flags as the user typed them.
@@ -308,7 +308,7 @@ impl EndedRun {
             ));
         }
         // This goes to stderr, because the summary may be blocking stdout.
-        let (error, outcome) = (Error::Interrupted, Outcome::from(*verdict));
+        let (error, outcome) = (Error::Interrupted, RunOutcome::from(*verdict));
         let verdict = verdict.name();
         console::print_stderr(&format!(
             "\n{error}\n\nThe verdict is {verdict}. The seed was {seed}."
@@ -366,7 +366,7 @@ impl EndedRun {
     fn print_logs(&self, run: &FinishedRun) {
         const MAX_LINES: usize = 10;
         let is_in_smallest_story = self.options.reproduced_by.is_some() && run.results.is_some();
-        if run.info.outcome == Outcome::Passed
+        if run.info.outcome == RunOutcome::Passed
             || self.options.log_stderr
             || is_in_smallest_story
             || updates::are_requested()
@@ -382,7 +382,7 @@ impl EndedRun {
 
     /// Adds the warnings that apply to every host.
     fn add_caveats(&self, run: &mut FinishedRun) {
-        if run.info.outcome == Outcome::Passed {
+        if run.info.outcome == RunOutcome::Passed {
             let tolerated = tolerated::caveats(&self.options, &run.info, &run.history);
             run.info.caveats.extend(tolerated);
         }

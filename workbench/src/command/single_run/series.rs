@@ -5,7 +5,7 @@ use std::fmt;
 use clap::Args;
 use world::text::{counted, listed};
 
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 
 /// The runs so far.
 #[derive(Debug, Default)]
@@ -14,12 +14,12 @@ pub struct RunSeries(Vec<SeriesRun>);
 #[derive(Debug)]
 struct SeriesRun {
     seed: u64,
-    outcome: Outcome,
+    outcome: RunOutcome,
     status: u8,
 }
 
 impl RunSeries {
-    pub fn add(&mut self, seed: u64, outcome: Outcome, status: u8) {
+    pub fn add(&mut self, seed: u64, outcome: RunOutcome, status: u8) {
         self.0.push(SeriesRun { seed, outcome, status });
     }
 
@@ -35,7 +35,7 @@ impl fmt::Display for RunSeries {
         let runs = self.0.len();
         write!(f, "{}:", counted(runs as u64, "run"))?;
         let mut separator = " ";
-        for outcome in Outcome::ALL {
+        for outcome in RunOutcome::ALL {
             let runs = self.0.iter().filter(|run| run.outcome == outcome);
             let seeds: Vec<u64> = runs.map(|run| run.seed).collect();
             if seeds.is_empty() {
@@ -43,7 +43,7 @@ impl fmt::Display for RunSeries {
             }
             write!(f, "{separator}{} {}", seeds.len(), outcome.name())?;
             separator = ", ";
-            if outcome != Outcome::Passed {
+            if outcome != RunOutcome::Passed {
                 let noun = if seeds.len() == 1 { "seed" } else { "seeds" };
                 write!(f, " ({noun} {})", listed(seeds.iter()))?;
             }
@@ -69,7 +69,7 @@ mod tests {
 
     #[test]
     fn the_worst_run_decides_and_each_run_is_counted() {
-        let [valid, unknown, no_verdict, invalid, failed] = Outcome::ALL;
+        let [valid, unknown, no_verdict, invalid, failed] = RunOutcome::ALL;
         for (outcomes, worst, words) in [
             (&[valid][..], 0, "1 run: 1 valid"),
             (&[valid, unknown, valid], 2, "3 runs: 2 valid, 1 unknown (seed 6)"),

@@ -19,7 +19,7 @@
 use super::compiler_warnings;
 use crate::assessment::Diagnosis;
 use crate::command::subprocess::updates::ShrinkResult;
-use crate::outcome::{Doubt, Outcome};
+use crate::outcome::{Doubt, RunOutcome};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FailurePart {
@@ -48,7 +48,7 @@ pub struct FailedRound {
     /// Lines that say what else the user should do. They may contain commands.
     pub advice: String,
     /// Whether the server has failed, or has no verdict.
-    pub outcome: Outcome,
+    pub outcome: RunOutcome,
     /// What went wrong, in one sentence.
     pub problem: String,
     /// How long the build and the sweep took. Scripts read this from the headline, but a terminal has no room for it.
@@ -149,12 +149,12 @@ impl ShownRun {
 }
 
 /// The result of a round that hasn't passed. Scripts recognise it by its first words, so every such round uses this.
-pub fn failing_headline(outcome: Outcome, problem: &str) -> String {
+pub fn failing_headline(outcome: RunOutcome, problem: &str) -> String {
     let verdict = match outcome {
-        Outcome::Passed => "Valid",
-        Outcome::Undecided(Doubt::Unknown) => "Unknown",
-        Outcome::Undecided(Doubt::NoVerdict) => "No verdict",
-        Outcome::Failed(_) => "Invalid",
+        RunOutcome::Passed => "Valid",
+        RunOutcome::Undecided(Doubt::Unknown) => "Unknown",
+        RunOutcome::Undecided(Doubt::NoVerdict) => "No verdict",
+        RunOutcome::Failed(_) => "Invalid",
     };
     format!("{verdict}: {}.", as_clause(problem))
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::curriculum::NextChallenge;
 use super::failed_round::{FailedRound, FailurePart, ShownRun, failing_headline};
 use crate::assessment::Unmet;
-use crate::outcome::{Doubt, Outcome};
+use crate::outcome::{Doubt, RunOutcome};
 use crate::report::verdict_sign::VerdictSign;
 
 /// A round's result so far, ready to display.
@@ -29,18 +29,18 @@ pub struct RoundOutcome {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RoundKind {
     /// The server was tested, with this outcome.
-    Tested(Outcome),
+    Tested(RunOutcome),
     /// There is no program to test, for example because it doesn't compile.
     Broken,
 }
 
 impl RoundKind {
-    pub const PASSED: RoundKind = RoundKind::Tested(Outcome::Passed);
+    pub const PASSED: RoundKind = RoundKind::Tested(RunOutcome::Passed);
 
-    pub fn outcome(self) -> Outcome {
+    pub fn outcome(self) -> RunOutcome {
         match self {
             RoundKind::Tested(outcome) => outcome,
-            RoundKind::Broken => Outcome::Undecided(Doubt::NoVerdict),
+            RoundKind::Broken => RunOutcome::Undecided(Doubt::NoVerdict),
         }
     }
 

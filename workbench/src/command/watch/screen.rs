@@ -14,7 +14,7 @@ use world::text::wrap_to;
 
 use super::failed_round::{FailedRound, FailurePart};
 use super::round_outcome::RoundOutcome;
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 
 /// How to get a hint. It has to fit beside the page's address.
 pub const HINT_KEY: &str = "Hint: h ⏎";
@@ -68,7 +68,7 @@ impl Screen {
     }
 
     /// Prints a line with the time. An `outcome` colours it.
-    pub fn headline(&self, outcome: Option<Outcome>, headline: &str) -> Result<(), Error> {
+    pub fn headline(&self, outcome: Option<RunOutcome>, headline: &str) -> Result<(), Error> {
         print(&self.layout().headline(outcome, headline))
     }
 
@@ -207,7 +207,7 @@ impl ScreenLayout<'_> {
         wrapped
     }
 
-    fn headline(&self, outcome: Option<Outcome>, headline: &str) -> String {
+    fn headline(&self, outcome: Option<RunOutcome>, headline: &str) -> String {
         let style = outcome.map_or(Style::new(), |outcome| outcome.style().bold());
         let indent = self.indent();
         let width = self.columns.unwrap_or(usize::MAX).saturating_sub(indent);

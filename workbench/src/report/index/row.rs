@@ -7,7 +7,7 @@ use world::checker::Finding;
 use world::error::Error;
 use world::text::{counted, escape_control, percent_encoded, truncate};
 
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 use crate::output::run_info::RunInfo;
 use crate::output::run_numbers::{RunNumbers, ValueNumbers};
 use crate::output::sweep_info::{Spread, SweepInfo, read_outcomes};
@@ -139,7 +139,7 @@ fn run(store: &Store) -> Result<IndexRow, Unreadable> {
 
 fn sweep(store: &Store) -> Result<IndexRow, Unreadable> {
     if let Some(abort) = store.abort() {
-        return Err((VerdictSign::of(Outcome::of_abort()), abort));
+        return Err((VerdictSign::of(RunOutcome::of_abort()), abort));
     }
     let info = SweepInfo::read(store)
         .map_err(|error| unreadable(&error, "It is still running, or was killed."))?;
@@ -171,7 +171,7 @@ fn seed_to_show(store: &Store, info: &SweepInfo) -> Option<u64> {
 /// Lists the problems that the checks found in a run. Failed operations are normal under faults, so they are listed
 /// only if they may explain why the run isn't valid.
 fn why(info: &RunInfo, findings: &[String]) -> String {
-    let is_valid = info.outcome == Outcome::Passed;
+    let is_valid = info.outcome == RunOutcome::Passed;
     let limits_failures = info.availability.is_some() || info.targets.max_failures.is_some();
     let findings = findings.iter().map(String::as_str);
     let findings =

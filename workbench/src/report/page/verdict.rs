@@ -4,7 +4,7 @@ use world::checker::{Finding, Verdict};
 use world::text::{counted, escape_control};
 use world::workload::{Explanation, Results};
 
-use crate::outcome::{Doubt, Fault, Outcome};
+use crate::outcome::{Doubt, Fault, RunOutcome};
 use crate::output::run_info::RunInfo;
 use crate::output::summary;
 use crate::report::verdict_sign::VerdictSign;
@@ -29,20 +29,20 @@ impl VerdictWords {
         let sign = VerdictSign::of(info.outcome);
         let mut points = results.map(points).unwrap_or_default();
         let headline = match info.outcome {
-            Outcome::Passed => {
+            RunOutcome::Passed => {
                 let success = results.map(|results| results.workload.success(&results.stats));
                 success.unwrap_or_default()
             }
-            Outcome::Failed(Fault::Invalid) => match violation(info, results, explanation) {
+            RunOutcome::Failed(Fault::Invalid) => match violation(info, results, explanation) {
                 Some(violation) => violation,
                 None if points.is_empty() => "A check failed: results.json says which".to_owned(),
                 None => points.remove(0),
             },
-            Outcome::Undecided(Doubt::Unknown) if points.is_empty() => {
+            RunOutcome::Undecided(Doubt::Unknown) if points.is_empty() => {
                 "The checks were inconclusive".to_owned()
             }
-            Outcome::Undecided(Doubt::Unknown) => points.remove(0),
-            Outcome::Failed(Fault::EndedRun) | Outcome::Undecided(Doubt::NoVerdict) => {
+            RunOutcome::Undecided(Doubt::Unknown) => points.remove(0),
+            RunOutcome::Failed(Fault::EndedRun) | RunOutcome::Undecided(Doubt::NoVerdict) => {
                 let error = info.error.as_deref().unwrap_or_default();
                 let (first, details) = error.split_once('\n').unwrap_or((error, ""));
                 let details = escape_control(details.trim_matches('\n')).into_owned();

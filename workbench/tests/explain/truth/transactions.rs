@@ -157,7 +157,11 @@ impl Story<'_> {
             self.wrote(writer, key, element)? && shown.contains(&element)
         } else if let Some([_, element, but]) = scan("; T2 {} {}, but {}", rest) {
             let is_last = writes(self.get("T2")?, key).last()? == element;
-            let is_so = if but.ends_with(", a definite error") { self.get("T2")?.is_rejected() } else { !is_last };
+            let is_so = if but.ends_with(", a definite error") {
+                self.get("T2")?.is_rejected()
+            } else {
+                !is_last
+            };
             is_so && self.wrote("T2", key, element)? && shown.contains(&element)
         } else if let Some([expected]) =
             scan(", but its own earlier reads and writes imply {}", rest)

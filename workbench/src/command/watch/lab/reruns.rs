@@ -9,7 +9,7 @@ use world::text::counted;
 use super::experiment_store::ExperimentStore;
 use crate::command::subprocess::stage_program::{Abort, StageProgram};
 use crate::lab::{Experiment, LabVerdict, Question};
-use crate::outcome::Outcome;
+use crate::outcome::RunOutcome;
 use crate::report::verdict_sign::VerdictSign;
 
 /// A saved experiment and its current verdict.
@@ -31,7 +31,7 @@ impl Rerun {
                 Ok(json) => serde_json::from_str(&json).map_err(|error| {
                     Error::Usage(format!("the lab cannot read this verdict: {error}"))
                 }),
-                Err(Abort(how)) => Ok(without_run(Outcome::of_abort(), how)),
+                Err(Abort(how)) => Ok(without_run(RunOutcome::of_abort(), how)),
             }
         };
         let verdict =
@@ -48,7 +48,7 @@ impl Rerun {
     }
 }
 
-fn without_run(outcome: Outcome, why: String) -> LabVerdict {
+fn without_run(outcome: RunOutcome, why: String) -> LabVerdict {
     let kind = VerdictSign::of(outcome).class.to_owned();
     LabVerdict { kind, points: vec![why], details: String::new() }
 }

@@ -10,7 +10,7 @@ use crate::command::shared::stale_program;
 use crate::command::watch::failed_round::{FailedRound, FailurePart, ShownRun};
 use crate::command::watch::program::WatchedProgram;
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome};
-use crate::outcome::{Doubt, Outcome};
+use crate::outcome::{Doubt, RunOutcome};
 
 impl<O: Observer> Round<'_, O> {
     pub(super) async fn run_program(
@@ -29,7 +29,7 @@ impl<O: Observer> Round<'_, O> {
         let Assessment { result, swept } = self.assessor().assess().await?;
         match result {
             Ok(_) => self.show_valid_run(&swept).await,
-            Err(unmet @ Unmet::Unfinished { outcome: Outcome::Failed(_), .. }) => {
+            Err(unmet @ Unmet::Unfinished { outcome: RunOutcome::Failed(_), .. }) => {
                 Ok(RoundOutcome::unfinished("The program does not run.", &unmet))
             }
             Err(Unmet::Unfinished { output, .. }) => Ok(does_not_run(output)),
@@ -58,7 +58,7 @@ impl<O: Observer> Round<'_, O> {
         // because a busy machine is the likely cause.
         let failure = rerun
             .diagnosis
-            .take_if(|diagnosis| diagnosis.outcome != Outcome::Undecided(Doubt::Unknown));
+            .take_if(|diagnosis| diagnosis.outcome != RunOutcome::Undecided(Doubt::Unknown));
         let Some(diagnosis) = failure else {
             return Ok(self.passed(self.valid_run(rerun).await?, swept, &took));
         };
