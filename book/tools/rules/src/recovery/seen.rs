@@ -133,7 +133,7 @@ impl Seen {
     pub fn require_commit(&mut self, key: &str, listed: Option<u64>) {
         let log = self.log(key);
         let contradicted = match log.settled {
-            Some(settled) => Some(settled).filter(|_| listed != log.settled),
+            Some(settled) => (listed != log.settled).then_some(settled),
             None => log.committed.filter(|seen| listed < Some(*seen)),
         };
         if let Some(seen) = contradicted {
