@@ -26,6 +26,15 @@ const MOST_MARKS = 2;
  * @property {Json[]} peers
  */
 
+/**
+ * Whether a mark of the violation already shows this request, or the request that this message answers.
+ * @type {(trace: PlayerTrace, message: number, violation?: Violation) => boolean}
+ */
+const isQuoted = (trace, message, violation) => {
+  const request = trace.dest[message] < 0 ? trace.request[message] : message;
+  return violation?.marks.some((mark) => mark.request === request) ?? false;
+};
+
 class Cards {
   /** @param {PlayerTrace} trace */
   constructor(trace) {
@@ -104,10 +113,13 @@ class Cards {
       trace.dest[message] < 0
         ? (summariseRequest(trace, trace.request[message]) + summariseOutcome(trace, message)).length
         : summariseRequest(trace, message).length;
-    const exchange = largest(tracks.exchanges[end] ?? [], length);
-    const contents = { readings, exchange, last: 0, peers: [] };
+    const exchanges = tracks.exchanges[end] ?? [];
+    const contents = { readings, exchange: largest(exchanges, length), last: 0, peers: [] };
     const { violation } = trace;
-    return violation?.nodes.includes(end) ? [contents, { ...contents, violation }] : [contents];
+    if (!violation?.nodes.includes(end)) return [contents];
+    const first = tracks.lastExchange(end, trace.endedBy(violation.at - 1e-9)) ?? 0;
+    const besideMarks = exchanges.filter((message) => message >= first && !isQuoted(trace, message, violation));
+    return [contents, { ...contents, exchange: largest(besideMarks, length), violation }];
   }
 
   /** How many entries of a log a card shows. */
@@ -158,8 +170,9 @@ class Cards {
     const version = (/** @type {Reading | undefined} */ reading) => [reading?.since, reading?.after, reading?.isRecent];
     const peersChanged = all.map(({ held }) => version(held));
     this.cards.forEach((card, end) => {
-      const exchange = tracks.lastExchange(end, state.ended);
       const violation = state.violation?.nodes.includes(end) ? state.violation : undefined;
+      const latest = tracks.lastExchange(end, state.ended);
+      const exchange = latest !== undefined && isQuoted(this.trace, latest, violation) ? undefined : latest;
       const [readings, last] = [all[end], windowEnds[end]];
       const versions = Object.values(readings).map(version);
       const source = String([versions, peersChanged, exchange, !violation, last, this.width]);
@@ -181,8 +194,7 @@ class Cards {
     };
     const marks = violation?.marks.filter(({ node }) => node === end).slice(-MOST_MARKS) ?? [];
     const rows = marks.map(violationRow);
-    // The marks take the place of the latest request.
-    if (exchange !== undefined && !marks.length) rows.push(clientRow(trace, exchange));
+    if (exchange !== undefined) rows.push(clientRow(trace, exchange));
     if (shown) rows.push(...shownRows(shown, logCells(shown.value, last, this.entries, violation?.index), width));
     if (held) rows.push(...dataRows(held, "sum", peers));
     else if (seen) rows.push(...dataRows(seen, "sum", []), cardRow("note", `seen at ${seconds(seen.since)}`));

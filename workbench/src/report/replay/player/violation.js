@@ -10,8 +10,8 @@
  * What a violation is about: a lost value, or keys of transactions.
  * @typedef {{ missing?: number, keys?: string[] }} ViolationSubject
  *
- * `after` is the message of its instant that completes a mark.
- * @typedef {{ node: number, at: number, after: number, text: string }} ViolationMark
+ * `after` is the message of its instant that completes a mark, and `request` is the client's request that it is about.
+ * @typedef {{ node: number, at: number, after: number, request?: number, text: string }} ViolationMark
  *
  * A violation is complete with its last mark. `index` is the log entry that it is about, and `value` the lost value.
  * @typedef {object} Violation
@@ -95,7 +95,7 @@ const readMark = (trace, { node, at, invoked, request, claim }, { missing, keys 
   if (invoked !== undefined) {
     request ??= onlyRequest(trace, node, invoked);
     const reply = request === undefined ? undefined : findReply(trace, request, at);
-    const mark = { node, at, after: reply !== undefined && trace.ended[reply] === at ? reply : -1 };
+    const mark = { node, at, request, after: reply !== undefined && trace.ended[reply] === at ? reply : -1 };
     if (missing !== undefined) return { ...mark, text: `read is missing value ${missing}` };
     if (request === undefined) return { ...mark, text: `request at ${seconds(invoked)}` };
     const occurrences = reply === undefined ? "" : occurrencesText(trace, reply, written);
