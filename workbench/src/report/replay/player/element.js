@@ -121,13 +121,15 @@ class RunReplay extends HTMLElement {
 
   /**
    * A step may open the inspector below the window, so this scrolls to the sentence about its message. Later steps don't
-   * scroll, because the button should stay under the pointer.
+   * scroll, because the button should stay under the pointer. Nor does a window that is too low for picture and sentence.
    */
   revealStep() {
     const { body, sections } = this.inspector;
     if (!body.hidden) return;
     this.paint();
-    sections.message.body.firstElementChild?.scrollIntoView({ block: "nearest" });
+    const sentence = sections.message.body.firstElementChild;
+    const height = sentence?.getBoundingClientRect().bottom - this.controls.ring.getBoundingClientRect().top;
+    if (height <= innerHeight) sentence.scrollIntoView({ block: "nearest" });
   }
 
   /** Keys that a book would turn its pages by stay here. */

@@ -1,11 +1,12 @@
 // @ts-check
-// Where the labels of messages go. Each takes the first free spot around its message, or is omitted.
+// Where the labels of messages go. Each takes the first free spot around its message, is abridged, or is omitted.
 
 // biome-ignore-all lint/correctness/noUnusedVariables: the scripts share one scope
 
 /**
- * A label for the dot at (x, y), which moves in the direction (dx, dy).
- * @typedef {Point & { message: number, sender: number, text: string, width: number, dx: number, dy: number }} Label
+ * A label for the dot at (x, y), which moves in the direction (dx, dy). Its `text` is the `summary`, or its start.
+ * @typedef {Point & { message: number, sender: number, dx: number, dy: number }} MessageDot
+ * @typedef {MessageDot & { summary: string, text: string, width: number }} Label
  * @typedef {Label & { box: Box }} PlacedLabel
  * @typedef {{ angle: number, gap: number }} Spot
  */
@@ -30,7 +31,8 @@ class LabelLayout {
   }
 
   /**
-   * Of the copies that a node sends to several peers, only one is labelled.
+   * Of the copies that a node sends to several peers, only one is labelled. A message may have several labels, in
+   * order of preference, and gets the first one that fits.
    * @type {(labels: Label[], obstacles: Box[], canvas: { width: number, height: number }) => PlacedLabel[]}
    */
   place(labels, obstacles, canvas) {
@@ -45,7 +47,7 @@ class LabelLayout {
     this.spots = new Map();
     for (const label of labels) {
       if (placed.length === MOST_LABELS) break;
-      if (placed.some(({ sender, text }) => sender === label.sender && text === label.text)) continue;
+      if (placed.some(({ sender, summary }) => sender === label.sender && summary === label.summary)) continue;
       const boxAt = (/** @type {Spot} */ { angle, gap }) => {
         const direction = Math.atan2(label.dx, -label.dy) + angle;
         const x = label.x + Math.cos(direction) * gap + clamp(Math.cos(direction) * 1.5, -1, 1) * (label.width / 2);

@@ -33,6 +33,9 @@ const NARROW = 480;
 /** With more messages in the picture, none has a label; and with more than a few, no bare acknowledgement has one. */
 const TOO_BUSY = 24, FEW = 4;
 
+/** A label that finds no room is tried again with fewer characters. */
+const LABEL_LENGTHS = [LONGEST_LABEL, 15];
+
 /** A leader's crown, as the corners of its outline. */
 const CROWN = [[-7, 4], [-8, -4], [-3.5, 0], [0, -5], [3.5, 0], [8, -4], [7, 4]];
 
@@ -147,10 +150,11 @@ class Ring {
       dots.some((dot) => trace.src[dot.message] === trace.dest[message] && trace.dest[dot.message] === trace.src[message]);
     wanted.sort((one, other) => hasOncoming(one) - hasOncoming(other));
     pen.font = `500 11px ${palette.font}`;
-    const labels = wanted.map((dot) => {
-      const text = summarise(trace, dot.message);
-      return { ...dot, text, sender: trace.src[dot.message], width: pen.measureText(text).width + 8 };
-    });
+    const labels = LABEL_LENGTHS.flatMap((length) => wanted.map((dot) => {
+      const summary = summarise(trace, dot.message);
+      const text = truncated(summary, length);
+      return { ...dot, summary, text, sender: trace.src[dot.message], width: pen.measureText(text).width + 8 };
+    }));
     const obstacles = [
       ...this.nodes.map((node) => boxAround(node, 2 * this.radius)),
       ...this.services.map((service) => boxAround(service, 2 * SERVICE.width, 2 * SERVICE.height)),
