@@ -290,6 +290,25 @@ fn an_append_is_called_lost_only_if_its_list_continues_without_it() {
 }
 
 #[test]
+fn a_duplicated_element_is_counted_and_explained_once_however_often_it_is_read() {
+    let transactions = json!([
+        [["append", 1, 1]],
+        [["r", 1, [1, 1]]],
+        [["r", 1, [1, 1]]],
+        [["append", 1, 2]],
+        [["r", 1, [1, 1, 2, 2]]],
+    ]);
+    let (run, results) = check(TxnListAppend, transactions);
+    let failure = results.workload.failure().unwrap();
+    assert!(failure.contains("2 duplicated elements"), "{failure}");
+    let explanation = results.explain_guarantees(&nodes(), &run.history, std::io::empty()).unwrap();
+    let text = explanation.in_words(&[]);
+    for element in [1, 2] {
+        assert_eq!(text.matches(&format!("has {element} more than once")).count(), 1, "{text}");
+    }
+}
+
+#[test]
 fn a_list_that_ends_with_a_duplicate_is_not_explained_as_a_stale_read() {
     let transactions = json!([[["append", 1, 2]], [["append", 1, 1]], [["r", 1, [2, 1, 2]]]]);
     let (run, results) = check(TxnListAppend, transactions);

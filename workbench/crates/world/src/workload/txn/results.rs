@@ -41,15 +41,6 @@ impl TransactionResults {
                 }
             }
         }
-
-        // A transaction that reads a list with duplicates several times would get the same explanation again.
-        let mut readers = BTreeSet::new();
-        let (mut cases, rereads): (Vec<_>, Vec<_>) =
-            cases.into_iter().partition(|(_, evidence)| match evidence {
-                Evidence::Repeated { read, .. } => readers.insert(read.transaction),
-                _ => true,
-            });
-        cases.extend(rereads);
         cases
     }
 

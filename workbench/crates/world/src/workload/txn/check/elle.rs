@@ -75,10 +75,9 @@ impl Writer<'_> {
                 ("scc", Edn::Set(self.values(values).collect())),
                 ("sources", Edn::Vector(["initial-state", "wfr-keys"].map(Edn::keyword).into())),
             ]),
-            Evidence::Repeated { read, elements } => {
-                let counts = elements.iter();
-                let counts = counts.map(|(value, count)| (self.value(*value), Edn::from(*count)));
-                self.read(read).with([("duplicates", Edn::Map(counts.collect()))])
+            Evidence::Repeated { read, element, count } => {
+                let counts = [(self.value(*element), Edn::from(*count))];
+                self.read(read).with([("duplicates", Edn::Map(counts.into()))])
             }
             Evidence::Lists { key, lists } => {
                 let lists = lists.iter().map(|list| self.shown(*key, list));

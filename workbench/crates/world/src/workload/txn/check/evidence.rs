@@ -21,8 +21,8 @@ pub enum Evidence {
     Collision { key: KeyId, value: Vec<ValueId>, transactions: Vec<usize> },
     /// Values that form a cycle in the version order.
     Versions { key: KeyId, values: Vec<ValueId> },
-    /// A read of a list with duplicates, and how often each duplicate occurs.
-    Repeated { read: StepId, elements: Vec<(ValueId, usize)> },
+    /// The first read of a list that has `element` more than once, and how often it has it.
+    Repeated { read: StepId, element: ValueId, count: usize },
     /// Two lists of one key, neither of which is a prefix of the other.
     Lists { key: KeyId, lists: [Vec<ValueId>; 2] },
     /// A dirty update: part of a list that starts with an aborted element and ends with a committed element.

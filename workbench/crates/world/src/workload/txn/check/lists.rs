@@ -32,7 +32,7 @@ pub fn check(transactions: &Transactions, rules: Rules) -> Result<Findings, Cont
             Anomaly::DirtyUpdate,
             orders.iter().flat_map(|order| kept(transactions, order, &writers)).collect(),
         ),
-        (Anomaly::DuplicateElements, transactions.reads().filter_map(repeated).collect()),
+        (Anomaly::DuplicateElements, repeated(transactions)),
         (Anomaly::Internal, ok().filter_map(|ok| unexpected(transactions, ok, rules)).collect()),
         (Anomaly::FutureRead, ok().filter_map(early).collect()),
         (Anomaly::AbortedRead, seen(transactions, &hidden.aborted, |elements| elements)),
@@ -137,11 +137,20 @@ fn kept(
     cases
 }
 
-fn repeated((read, _, shown): (StepId, KeyId, &[ValueId])) -> Option<Evidence> {
-    let mut counts = BTreeMap::new();
-    shown.iter().for_each(|element| *counts.entry(*element).or_insert(0) += 1);
-    let elements: Vec<_> = counts.into_iter().filter(|(_, count)| *count > 1).collect();
-    (!elements.is_empty()).then_some(Evidence::Repeated { read, elements })
+/// One example for each element that a list has more than once: the first read that shows it.
+fn repeated(transactions: &Transactions) -> Vec<Evidence> {
+    let mut examples = vec![];
+    let mut reported = BTreeSet::new();
+    for (read, _, shown) in transactions.reads() {
+        let mut counts = BTreeMap::new();
+        shown.iter().for_each(|element| *counts.entry(*element).or_insert(0) += 1);
+        for (element, count) in counts {
+            if count > 1 && reported.insert(element) {
+                examples.push(Evidence::Repeated { read, element, count });
+            }
+        }
+    }
+    examples
 }
 
 /// What a transaction expects a list to contain, given its own earlier reads and appends.

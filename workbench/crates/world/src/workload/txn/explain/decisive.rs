@@ -46,9 +46,7 @@ impl Transactions {
                 .filter_map(written)
                 .collect(),
             Evidence::Seen { value, .. } | Evidence::Early { element: value, .. } => vec![*value],
-            Evidence::Repeated { elements, .. } => {
-                elements.iter().map(|(value, _)| *value).collect()
-            }
+            Evidence::Repeated { element, .. } => vec![*element],
             Evidence::Unexpected { expected, is_end: true, .. } => expected.clone(),
             Evidence::Unwritten(read) => {
                 let read = self.micro_operation(*read).shown().into_iter().flatten();

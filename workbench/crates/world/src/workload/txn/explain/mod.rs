@@ -35,10 +35,9 @@ impl Transactions {
             Evidence::Unwritten(read)
             | Evidence::Unexpected { read, .. }
             | Evidence::Early { read, .. } => vec![read.transaction],
-            Evidence::Repeated { read, elements } => {
-                let writers =
-                    elements.iter().filter_map(|(element, _)| self.known.values[*element].writer);
-                without_duplicates([read.transaction].into_iter().chain(writers))
+            Evidence::Repeated { read, element, .. } => {
+                let writer = self.known.values[*element].writer;
+                without_duplicates([read.transaction].into_iter().chain(writer))
             }
             Evidence::Collision { transactions, .. } => transactions.clone(),
             Evidence::Kept { writers, .. } => writers.to_vec(),

@@ -112,11 +112,8 @@ impl Explainer<'_> {
             Evidence::Collision { key, .. } => {
                 format!("transactions missed each other's update of {}", self.key(*key))
             }
-            Evidence::Repeated { elements, .. } => {
-                format!(
-                    "the append of {} took effect more than once",
-                    self.value(elements.first()?.0)
-                )
+            Evidence::Repeated { element, .. } => {
+                format!("the append of {} took effect more than once", self.value(*element))
             }
             Evidence::Lists { key, .. } => {
                 format!("two reads of {} contradict each other", self.key(*key))

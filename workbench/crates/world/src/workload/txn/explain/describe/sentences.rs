@@ -32,7 +32,9 @@ impl Explainer<'_> {
                 self.collision(*key, value, transactions, named)
             }
             Evidence::Versions { key, values } => vec![self.cyclic_versions(*key, values)],
-            Evidence::Repeated { read, elements } => vec![self.repeated_elements(*read, elements)],
+            Evidence::Repeated { read, element, .. } => {
+                vec![self.repeated_element(*read, *element)]
+            }
             Evidence::Lists { key, lists } => vec![self.incompatible_lists(*key, lists, named)],
             Evidence::Kept { key, values, .. } => vec![self.dirty_update(*key, values)],
             Evidence::Altered(transaction) => self.altered(*transaction),
@@ -155,9 +157,8 @@ impl Explainer<'_> {
         )
     }
 
-    fn repeated_elements(&self, read: StepId, elements: &[(ValueId, usize)]) -> String {
-        let elements = listed(elements.iter().map(|(element, _)| self.value(*element)));
-        format!("T1 {}, which has {elements} more than once", self.did(read))
+    fn repeated_element(&self, read: StepId, element: ValueId) -> String {
+        format!("T1 {}, which has {} more than once", self.did(read), self.value(element))
     }
 
     fn incompatible_lists(&self, key: KeyId, lists: &[Vec<ValueId>; 2], named: &[usize]) -> String {
