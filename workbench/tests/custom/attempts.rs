@@ -31,6 +31,10 @@ impl Handler for Server {
             "loop" => Ok(json!({"type": "redirect", "to": "loop"})),
             name if name.starts_with("to-") => Ok(json!({"type": "redirect", "to": name[3..]})),
             "slow" | "slow-rejecting" if ticket == 1 => std::future::pending().await,
+            "late" => {
+                tokio::time::sleep(Duration::from_millis(350)).await;
+                Ok(json!({"type": "take_ok", "ticket": ticket}))
+            }
             name if name.ends_with("rejecting") => Err(Error::new(ErrorCode::Abort, "no")),
             _ => Ok(json!({"type": "take_ok", "ticket": ticket})),
         }
@@ -67,7 +71,12 @@ impl Workload for Routed {
         for _ in 0..attempts {
             match client.rpc(&node, request, Duration::from_millis(300)).await {
                 Outcome::Ok(Response::Redirect { to }) => node = to,
-                Outcome::Unknown => client.back_off(Duration::from_millis(100)),
+                Outcome::Unknown => {
+                    client.back_off(Duration::from_millis(100));
+                    if node == "late" {
+                        node = "ok".to_owned();
+                    }
+                }
                 _ => return,
             }
         }
@@ -128,6 +137,13 @@ fn a_client_that_gives_up_on_redirects_is_not_reported_as_a_timeout() {
 fn the_explanation_says_who_redirected_the_client_to_whom() {
     let printed = unwrapped(&run("loop", 5).printed());
     assert_contains(&printed, r#"took 5 attempts: loop replied redirect"#);
+}
+
+#[test]
+fn a_success_that_arrives_during_the_backoff_is_called_late() {
+    let printed = unwrapped(&run("late", 5).printed());
+    assert_contains(&printed, "late replied take_ok ticket:1, too late; ok replied take_ok");
+    assert_eq!(printed.matches("too late").count(), 1, "{printed}");
 }
 
 #[test]

@@ -10,7 +10,7 @@ use crate::compact::IndexMap;
 use crate::endpoint::Endpoint;
 use crate::names::NodeNames;
 use crate::record::body_in_words::in_words;
-use crate::record::classification::ANSWERED_BY;
+use crate::record::classification::{ANSWERED_BY, answering_nodes, is_success};
 use crate::record::history::{Event, History, Operation, Value};
 use crate::record::message::{Message, read_messages};
 use crate::text::{counted, cut};
@@ -78,7 +78,7 @@ fn operations_of<'a>(
 
 /// For example: `get key:0 at 9.000 s took 20 attempts: n0 replied redirect owner:"n1" (10 times); n1 replied …`.
 fn note(
-    pair @ (_, invoked, completed): Pair,
+    pair @ (operation, invoked, completed): Pair,
     nodes: &NodeNames,
     history: &History,
     messages: &[Message<Body>],
@@ -104,6 +104,17 @@ fn note(
             && responder.is_none_or(|name| name == &*nodes.of_endpoint(reply.src))
     };
 
+    // The journal has no client timeouts, but a result names the nodes whose success the client has seen. Any other
+    // node's success has arrived after its timeout, for example during a backoff.
+    let seen_successes = completed
+        .filter(|event| is_success(event))
+        .map(|event| answering_nodes(operation, event, nodes));
+    let is_late = |reply: &Message<Body>| {
+        let is_sender = |node: &usize| reply.src == Endpoint::Node(*node);
+        has_type(&reply.body, &format!("{}_ok", invoked.f))
+            && seen_successes.as_ref().is_some_and(|seen| !seen.iter().any(is_sender))
+    };
+
     let (mut results, mut attempts) = (IndexMap::<String, usize>::default(), 0_usize);
     for (index, request) in requests.iter().enumerate() {
         let deadline = requests.get(index + 1).map_or(end, |next| next.sent);
@@ -114,7 +125,11 @@ fn note(
         if reply.is_none() && request.sent == end {
             break;
         }
-        let result = reply.map_or("did not reply in time".to_owned(), |it| replied(&it.body));
+        let result = match reply {
+            None => "did not reply in time".to_owned(),
+            Some(reply) if is_late(reply) => format!("{}, too late", replied(&reply.body)),
+            Some(reply) => replied(&reply.body),
+        };
         *results.entry(format!("{} {result}", nodes.of_endpoint(request.dest))).or_default() += 1;
         attempts += 1;
         if reply.is_some_and(|reply| is_result(reply)) {
