@@ -36,6 +36,8 @@ fn a_planned_crash_is_not_held_against_a_valid_run() {
     let page = page(&stored);
     assert_eq!(text(&page, "h1"), "✓ Valid 1 message in 1 log, and every message was read");
     assert_eq!(count(&page, ".points"), 0, "{}", text(&page, "#verdict"));
+    let body = text(&page, "body");
+    assert!(body.contains("2 ok, 0 not, 1 crashed on purpose"), "{body}");
 }
 
 /// A run of `values` broadcasts, which n0 acknowledges in the first milliseconds.

@@ -41,7 +41,11 @@ pub fn tiles(
 ) -> Vec<Tile> {
     let invoked: Vec<&ShownOperation> = operations.iter().filter(|o| !o.is_nemesis()).collect();
     let ok = invoked.iter().filter(|o| o.outcome == Some("ok")).count();
-    let words = format!("{ok} ok, {} not", invoked.len() - ok);
+    let crashes = invoked.iter().filter(|o| o.is_planned_crash()).count();
+    let mut words = format!("{ok} ok, {} not", invoked.len() - ok - crashes);
+    if crashes > 0 {
+        words += &format!(", {crashes} crashed on purpose");
+    }
     let mut tiles = vec![Tile { label: "Operations", number: invoked.len().to_string(), words }];
     let sent = traffic.sent.total + traffic.set_up;
     let per_op = |counts| results?.net.messages_per_operation(counts);
@@ -80,10 +84,13 @@ pub fn tables(
 }
 
 /// A table with a row for each operation name, such as `read`. It shows the outcomes and the latencies.
+///
+/// Serving probes have separate rows, because the workload's own counts omit them.
 fn by_name(operations: &[ShownOperation]) -> Table {
-    let mut groups: BTreeMap<&str, Vec<&ShownOperation>> = BTreeMap::new();
+    let mut groups: BTreeMap<String, Vec<&ShownOperation>> = BTreeMap::new();
     for operation in operations.iter().filter(|operation| !operation.is_nemesis()) {
-        groups.entry(operation.f).or_default().push(operation);
+        let purpose = if operation.is_serving_probe { " (probe)" } else { "" };
+        groups.entry(format!("{}{purpose}", operation.f)).or_default().push(operation);
     }
     let rows = groups.into_iter().map(|(f, group)| {
         let latencies = group.iter().filter_map(|operation| operation.latency());
@@ -92,7 +99,7 @@ fn by_name(operations: &[ShownOperation]) -> Table {
         let outcome = |name| group.iter().filter(|o| o.outcome == Some(name)).count().to_string();
         let latency =
             |point| quantile(&millis, point).map_or("–".to_owned(), |ms| format!("{ms:.2}"));
-        let mut row = vec![f.to_owned(), group.len().to_string()];
+        let mut row = vec![f, group.len().to_string()];
         row.extend(["ok", "fail", "info"].map(outcome));
         row.extend([0.5, 0.95, 0.99, 1.0].map(latency));
         row
