@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 use world::error::Error;
+use world::record::history::History;
+use world::record::judgement::Judgement;
 use world::workload::Results;
 use world::workload::set::Outcome;
 
@@ -14,6 +16,9 @@ use crate::store::{SUMMARY, Store};
 pub struct RunNumbers {
     /// The names of the run's findings.
     pub findings: Vec<String>,
+    /// What a custom workload's checker has objected to. Its finding has the same name for every violation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub statement: Option<String>,
     /// The number of completed operations.
     pub operations: usize,
     /// The number of successful operations.
@@ -40,8 +45,8 @@ pub struct ValueNumbers {
 }
 
 impl RunNumbers {
-    /// Extracts the statistics from a run's results.
-    pub fn of(results: &Results) -> RunNumbers {
+    /// Extracts the statistics from a run's results and history.
+    pub fn of(results: &Results, history: &History) -> RunNumbers {
         let total = &results.stats.total;
         let values = results.workload.values().map(|values| {
             let set_full = &values.set_full;
@@ -54,6 +59,7 @@ impl RunNumbers {
         });
         RunNumbers {
             findings: results.findings().into_iter().map(|finding| finding.0.to_owned()).collect(),
+            statement: history.judgement().and_then(Judgement::statement),
             operations: total.count(),
             ok: total.ok,
             msgs_per_op: results.net.messages_per_operation(&results.net.traffic.all),

@@ -57,6 +57,6 @@ impl FinishedRun<'_> {
             more.push(("explanation", Edn::from(&explanation.to_json())));
         }
         store.write_pretty("results.json", &edn.with(more))?;
-        store.write_pretty(SUMMARY, &RunNumbers::of(results))
+        store.write_pretty(SUMMARY, &RunNumbers::of(results, &self.history))
     }
 }

@@ -136,7 +136,7 @@ fn runs_and_sweeps_are_listed_the_newest_first() {
             "? Unknown",
             "2026-01-01 12:00:02",
             "mine, seed 3 broadcast on 2 nodes make simulate MODULE=mine SEED=3",
-            "97 2 not ok",
+            "97 95 ok",
             "10.27",
             "12 ms max 340 ms",
             "0 of 50 values",
@@ -145,7 +145,7 @@ fn runs_and_sweeps_are_listed_the_newest_first() {
             "✗ Invalid lost, incomplete",
             "2026-01-01 12:00:01",
             "mine, seed 2 broadcast on 2 nodes make simulate MODULE=mine SEED=2",
-            "97 2 not ok",
+            "97 95 ok",
             "10.27",
             "12 ms max 340 ms",
             "3 of 50 values",
@@ -154,7 +154,7 @@ fn runs_and_sweeps_are_listed_the_newest_first() {
             "✓ Valid",
             "2026-01-01 12:00:00",
             "mine, seed 1 broadcast on 2 nodes make simulate MODULE=mine SEED=1",
-            "97 2 not ok",
+            "97 95 ok",
             "10.27",
             "12 ms max 340 ms",
             "0 of 50 values",
@@ -297,4 +297,14 @@ fn a_thousand_runs_are_listed_from_their_summaries_alone() {
         }
     }
     assert_eq!(count(&store.index(), ".runs tbody tr"), 1000);
+}
+
+#[test]
+fn a_custom_workloads_violation_is_stated() {
+    let mut runs = RunsOnDisk::new();
+    let summary = json!({
+        "findings": ["violation"], "statement": "the append of 7 is lost", "operations": 2, "ok": 2,
+    });
+    runs.run(json!("invalid"), summary);
+    assert_eq!(rows(&runs.index())[0][0], "✗ Invalid violation: the append of 7 is lost");
 }

@@ -130,6 +130,9 @@ fn run(store: &Store) -> Result<IndexRow, Unreadable> {
     match RunNumbers::read(store) {
         Ok(numbers) => {
             row.why = why(&info, &numbers.findings);
+            if let Some(statement) = &numbers.statement {
+                row.why += &format!(": {statement}");
+            }
             row.put_run(&numbers);
         }
         Err(error) => (_, row.why) = unreadable(&error, "It has no summary.json."),
@@ -183,8 +186,7 @@ fn why(info: &RunInfo, findings: &[String]) -> String {
 impl IndexRow {
     fn put_run(&mut self, numbers: &RunNumbers) {
         let RunNumbers { operations, ok, msgs_per_op, values, .. } = numbers;
-        let not_ok = operations.saturating_sub(*ok);
-        let more = if not_ok > 0 { format!("{not_ok} not ok") } else { String::new() };
+        let more = if ok < operations { format!("{ok} ok") } else { String::new() };
         self.put(0, operations.to_string(), more);
         if let Some(rate) = msgs_per_op {
             self.put(1, format!("{rate:.2}"), String::new());
