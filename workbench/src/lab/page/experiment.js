@@ -45,6 +45,9 @@ const puzzleAllows = (puzzle, step) =>
 /** A puzzle's experiment with the player's steps added. */
 const inPuzzle = ({ start }, steps) => withSteps(start, [...start.steps.map((step) => ({ ...step, fixed: true })), ...steps]);
 
+/** Marks an experiment that comes from a puzzle's solution. Edits and links keep the mark. */
+const asRevealed = (experiment) => ({ ...experiment, isUnscored: true, isRevealed: true });
+
 /**
  * The experiment of a link, in a puzzle. A link can hold anything, such as an earlier version of the puzzle. If it has
  * another start, or steps that the puzzle doesn't allow, it runs as it is, but `isUnscored`.
@@ -59,7 +62,8 @@ const linkedInPuzzle = (puzzle, linked) => {
   const own = linked.steps.filter((step) => !step.fixed);
   const isByTheRules = startOf(linked) === startOf(inPuzzle(puzzle, []))
     && own.every((step) => step.recovery || puzzleAllows(puzzle, step));
-  return isByTheRules ? inPuzzle(puzzle, own) : { ...linked, isUnscored: true };
+  if (!isByTheRules) return { ...linked, isUnscored: true };
+  return linked.isRevealed ? asRevealed(inPuzzle(puzzle, own)) : inPuzzle(puzzle, own);
 };
 
 /** An experiment with those before it and those that were undone. */

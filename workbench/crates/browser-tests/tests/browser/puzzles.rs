@@ -18,6 +18,7 @@ crate::tests![
     clicks_solve_a_puzzle_and_its_tick_survives_a_reload,
     keys_solve_a_puzzle_above_par_and_then_at_par,
     a_solution_under_par_is_recognised,
+    every_solution_can_be_shown_and_does_not_count,
     taps_solve_a_puzzle_and_the_correct_stage_survives,
     steps_that_also_break_the_correct_stage_do_not_count,
     a_failed_request_is_not_blamed_on_the_correct_stage,
@@ -171,6 +172,31 @@ async fn only_the_first_puzzle_is_won_by_an_opening_move(browser: &Browser) -> R
         let [wins, moves]: [usize; 2] = page.evaluate(WINS_AND_MOVES).await?;
         assert!(moves > 0 && (wins > 0) == (index == 0), "{address}: {wins} of {moves} moves win");
     }
+    page.close().await
+}
+
+async fn every_solution_can_be_shown_and_does_not_count(browser: &Browser) -> Result<()> {
+    const IS_SCORED: &str = "localStorage.getItem(`puzzle ${document.querySelector('cluster-lab').dataset.name}`) !== null";
+    let (puzzles, page) = (Puzzles::start(&[])?, browser.page(DESK).await?);
+    page.open(&puzzles.address).await?;
+    page.run("localStorage.clear()").await?;
+    for address in page.evaluate::<Vec<String>>(LINKS).await? {
+        page.open(&address).await?;
+        shows(&page, "#lab-par", "You: 0 steps").await?;
+        page.click("#hint summary").await?;
+        page.click("#solution").await?;
+        shows(&page, "#reaction", "they don't count").await?;
+        shows(&page, ".lab-banner", "Guarantee broken").await?;
+        assert!(!page.evaluate::<bool>(IS_SCORED).await?, "{address}");
+    }
+
+    // The address holds the steps, which must not count when it is opened again.
+    page.run("document.querySelector('cluster-lab').addressWritten").await?;
+    let link: String = page.evaluate("location.href").await?;
+    page.open(&puzzles.address).await?;
+    page.open(&link).await?;
+    shows(&page, "#reaction", "they don't count").await?;
+    assert!(!page.evaluate::<bool>(IS_SCORED).await?);
     page.close().await
 }
 
