@@ -1,6 +1,8 @@
 //! Message statistics of a run: counts by time and by network partition, and how broadcast values spread. They are
 //! computed from the run's journal, which records every message.
 
+use std::ops::AddAssign;
+
 use world::endpoint::Endpoint;
 use world::record::journal::Fate;
 use world::record::message::MessageRef;
@@ -25,6 +27,8 @@ pub struct Series {
 #[derive(Debug, Clone)]
 pub struct Traffic {
     workload: AnyWorkload,
+    /// The time of the last operation or message, whichever is later.
+    pub end: Time,
     /// The length of each time interval, in seconds.
     pub stretch: f64,
     /// Messages sent. The copies that the network adds are not included.
@@ -59,6 +63,7 @@ impl Traffic {
         let stretch = round_up(info.end.seconds() / MAX_INTERVALS).max(0.1);
         Traffic {
             workload: info.workload,
+            end: info.end,
             stretch,
             sent: Series::default(),
             volumes: vec![Volume::default(); stretches(info.end, stretch)],
@@ -83,6 +88,7 @@ impl Traffic {
             self.set_up += u64::from(!message.duplicate);
             return;
         }
+        self.extend_to(message.fate.time().unwrap_or(message.sent));
         // An event at the very end of the run counts towards the last interval, instead of starting a new one.
         let last = self.volumes.len() - 1;
         let index = |at: Time| ((at.seconds() / self.stretch) as usize).min(last);
@@ -109,6 +115,22 @@ impl Traffic {
             }
             Fate::UnderWay => self.under_way += 1,
         }
+    }
+
+    /// Adds intervals up to `at`, because nodes may send messages long after the last operation.
+    fn extend_to(&mut self, at: Time) {
+        if at <= self.end {
+            return;
+        }
+        self.end = at;
+        while at.seconds() / self.stretch > MAX_INTERVALS {
+            self.stretch *= 2.0;
+            self.volumes = sums_of_pairs(&self.volumes);
+            for series in [&mut self.sent, &mut self.delivered, &mut self.dropped] {
+                series.counts = sums_of_pairs(&series.counts);
+            }
+        }
+        self.volumes.resize(stretches(at, self.stretch), Volume::default());
     }
 
     /// Goes back in time from `at`, one interval at a time, and adds up the messages sent. Stops before the total
@@ -150,6 +172,15 @@ impl Traffic {
 /// The number of intervals before `end`, at least one.
 pub(super) fn stretches(end: Time, stretch: f64) -> usize {
     ((end.seconds() / stretch - 1e-6).ceil() as usize).max(1)
+}
+
+/// The totals of intervals that are twice as long.
+fn sums_of_pairs<T: Copy + Default + AddAssign>(totals: &[T]) -> Vec<T> {
+    let mut sums = vec![T::default(); totals.len().div_ceil(2)];
+    for (index, total) in totals.iter().enumerate() {
+        sums[index / 2] += *total;
+    }
+    sums
 }
 
 impl Series {

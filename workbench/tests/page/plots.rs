@@ -8,6 +8,7 @@ use runner::cluster::tasks::Program;
 use workbench::report::operations::operations;
 use workbench::report::plots::{Plot, plots};
 use workbench::simulation::{JudgedRun, judge_run};
+use world::time::Time;
 
 use crate::support::traffic_of;
 
@@ -116,4 +117,28 @@ fn duplicates_are_counted_apart_from_the_messages_that_were_sent() {
     assert_eq!(traffic.sent.total + traffic.set_up, all.sent);
     assert!(traffic.duplicates[0] > 0);
     assert_eq!(all.sent + traffic.duplicates[0], all.received + traffic.undelivered[0]);
+}
+
+#[test]
+fn messages_after_the_last_operation_are_plotted_at_their_times() {
+    let mut run = simulated::<Server>("--time-limit 20 --rate 5 --latency 50");
+    let last_operation = run.info.end;
+    // Pretend that the history ends early. The journal then continues far beyond it.
+    run.info.end = Time::from_millis(700);
+    let traffic = traffic_of(&run);
+    assert_eq!(traffic.end, last_operation);
+
+    let mut expected = vec![0; traffic.sent.counts.len()];
+    let last_interval = expected.len() - 1;
+    run.finished()
+        .messages(|message| {
+            if message.sent >= Time::ZERO {
+                let interval = (message.sent.seconds() / traffic.stretch) as usize;
+                expected[interval.min(last_interval)] += 1;
+            }
+        })
+        .unwrap();
+    assert_eq!(traffic.sent.counts, expected);
+    assert!((60..=120).contains(&expected.len()), "{} intervals", expected.len());
+    assert!(drawn(&run).iter().all(|plot| plot.svg.contains("\n20\n")), "the axis ends early");
 }

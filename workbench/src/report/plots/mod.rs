@@ -43,6 +43,8 @@ pub fn plots(
     operations: &[ShownOperation],
     traffic: &Traffic,
 ) -> io::Result<Vec<Plot>> {
+    // The plots share a time axis, which includes the messages after the last operation.
+    let info = &RunInfo { end: traffic.end, ..info.clone() };
     let mut plots = vec![];
     if traffic.propagation.values() > 0 {
         plots.push(propagation::plot(info, &traffic.propagation)?);
