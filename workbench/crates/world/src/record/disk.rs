@@ -103,14 +103,29 @@ impl DiskActivity {
     }
 }
 
-/// The last bytes of a log, where a crash does its damage. `…` marks any omitted bytes. A log may be binary, so every
-/// byte that isn't printable ASCII is escaped, as in `\n` and `\x00`.
+/// The last bytes of a log, where a crash does its damage. `…` marks any omitted bytes.
 pub fn end_of_log(bytes: &[u8]) -> String {
-    let start = bytes.len().saturating_sub(SHOWN_BYTES);
-    let mut text = String::from(if start > 0 { "…" } else { "" });
-    for &byte in &bytes[start..] {
+    if bytes.len() <= SHOWN_BYTES {
+        return escaped(bytes);
+    }
+    format!("…{}", escaped(&bytes[bytes.len() - SHOWN_BYTES..]))
+}
+
+/// Both ends of an append. A record usually starts with its type, key or length, and may end with a checksum. `…` marks
+/// any omitted bytes.
+pub fn ends_of_append(bytes: &[u8]) -> String {
+    if bytes.len() <= 2 * SHOWN_BYTES {
+        return escaped(bytes);
+    }
+    escaped(&bytes[..SHOWN_BYTES]) + &end_of_log(bytes)
+}
+
+/// A log may be binary, so every byte that isn't printable ASCII is escaped, as in `\n` and `\x00`. So is a backslash.
+fn escaped(bytes: &[u8]) -> String {
+    let mut text = String::new();
+    for &byte in bytes {
         match byte {
-            b' '..=b'~' => text.push(byte.into()),
+            b'"' | b'\'' => text.push(byte.into()),
             _ => text.extend(byte.escape_ascii().map(char::from)),
         }
     }
@@ -126,5 +141,16 @@ mod tests {
         let log = [&[b'a'; 10_000][..], b"{\"b\":1}\n\0\xff"].concat();
         let text = end_of_log(&log);
         assert!(text.starts_with("…aaa") && text.ends_with(r#"a{"b":1}\n\x00\xff"#), "{text}");
+    }
+
+    #[test]
+    fn a_long_append_keeps_both_ends() {
+        let text = ends_of_append(format!("{:500}crc", "key 12").as_bytes());
+        assert_eq!(text, format!("{:100}…{:>100}", "key 12", "crc"));
+    }
+
+    #[test]
+    fn a_backslash_does_not_look_like_an_escaped_byte() {
+        assert_eq!(ends_of_append(b"\n\\n"), r"\n\\n");
     }
 }
