@@ -42,8 +42,28 @@ const neededFaultsBeyond = async (lab, experiment, run) => {
   return needed;
 };
 
-/** Sentences for a run with that latency. */
-const notesOn = (run, latency) => {
+/**
+ * A Kafka client polls only the keys that were assigned to it, and a step doesn't choose its client.
+ * @type {(run: LabRun) => string[]}
+ */
+const notesOnEmptyPolls = ({ trace, messages, steps }) => {
+  const isStep = (message) => steps.some(({ op, at }) => op === "poll" && Math.abs(at - trace.sent[message]) < MOMENT);
+  const isEmptyPoll = (message) => trace.src[message] < 0 && trace.type(message) === "poll"
+    && isEqual(trace.field(message, "offsets"), {});
+  const poll = messages.find((message) => isEmptyPoll(message) && isStep(message));
+  if (poll === undefined) return [];
+  return [`The poll at ${seconds(trace.sent[poll])} asked for no key, because none was assigned to its client. `
+    + "If a client is still waiting or has timed out, another one takes its place. Assign a key just before the poll."];
+};
+
+/**
+ * Sentences for a run with that latency.
+ * @type {(run: LabRun, latency: number) => string[]}
+ */
+const notesOn = (run, latency) => [...notesOnVerdict(run, latency), ...notesOnEmptyPolls(run)];
+
+/** @type {(run: LabRun, latency: number) => string[]} */
+const notesOnVerdict = (run, latency) => {
   const isDown = ({ node, at }) => run.trace.outageAt(run.names.indexOf(node), at);
   if (run.verdict.kind !== "valid" && run.replies.length && run.replies.every(isDown)) {
     return ["Every request went to a node that was down, so there is nothing to check. Send one to a running node."];
