@@ -14,9 +14,14 @@ const withSetting = (experiment, name, value) => {
 
 const withSteps = (experiment, steps) => ({ ...experiment, steps: steps.toSorted((one, other) => one.at - other.at) });
 
-/** A message has one step at most, and a moment has one change of members at most. */
+/**
+ * A message has one step at most, and a moment has one change of members at most. A fault replaces an equal one, which
+ * a second key press adds if it comes before the new run.
+ */
 const withStep = (experiment, step) => {
-  const isSameChange = (other) => step.do === "reconfigure" && other.do === step.do && other.at === step.at;
+  const isSameChange = (other) => step.do === "reconfigure"
+    ? other.do === step.do && other.at === step.at
+    : step.do !== "ask" && isEqual(other, step);
   return withSteps(experiment, [...experiment.steps.filter((other) => !isSameMessage(other, step) && !isSameChange(other)), step]);
 };
 
