@@ -12,6 +12,7 @@ crate::tests![
     raft_cards_show_role_term_and_committed_entries,
     a_killed_raft_node_shows_its_last_log_until_it_restarts,
     cards_show_unsafe_disks_and_what_a_client_last_saw,
+    a_torn_log_keeps_the_time_and_the_bytes_of_its_tear,
     state_is_never_read_as_html,
     cards_cover_neither_the_cluster_nor_each_other,
     a_large_cluster_has_its_cards_in_a_list,
@@ -134,6 +135,27 @@ async fn a_killed_raft_node_shows_its_last_log_until_it_restarts(browser: &Brows
     );
     seek(&page, 0.3).await?;
     assert_eq!(card(&page, "n0").await?, [""; 0]);
+    page.close().await
+}
+
+async fn a_torn_log_keeps_the_time_and_the_bytes_of_its_tear(browser: &Browser) -> Result<()> {
+    let disk = |text, synced, torn| json!({"text": text, "synced": synced, "torn": torn});
+    let disks = json!([
+        [0, disk("first record;", true, false)],
+        [2000, disk("first record;seco", true, true)],
+        [6000, disk("first record;secothird record;", false, true)],
+        [6050, disk("first record;secothird record;", true, true)],
+    ]);
+    let page = open_trace(browser, LAPTOP, &trace_with(1, [(0, "disk", disks)])).await?;
+    seek(&page, 0.9).await?;
+    assert_eq!(card(&page, "n0").await?, ["disk torn …cord;seco"]);
+    page.click(".replay-card[data-of='n0']").await?;
+    let inspector = "document.querySelector('.replay-inspector').textContent";
+    for words in
+        ["synced at 0.605 s", "tore a write at 0.200 s. The disk then ended with:first record;seco"]
+    {
+        page.wait_for(&format!("{inspector}.includes({words:?})")).await?;
+    }
     page.close().await
 }
 

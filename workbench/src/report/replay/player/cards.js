@@ -22,6 +22,7 @@ const MOST_MARKS = 2;
  * @property {Partial<Record<string, Reading>>} readings by kind
  * @property {number} [exchange]
  * @property {Violation} [violation]
+ * @property {string} tornText
  * @property {number} last
  * @property {Json[]} peers
  */
@@ -114,7 +115,8 @@ class Cards {
         ? (summariseRequest(trace, trace.request[message]) + summariseOutcome(trace, message)).length
         : summariseRequest(trace, message).length;
     const exchanges = tracks.exchanges[end] ?? [];
-    const contents = { readings, exchange: largest(exchanges, length), last: 0, peers: [] };
+    const tornText = String(Object(readings.disk?.value).text);
+    const contents = { readings, exchange: largest(exchanges, length), tornText, last: 0, peers: [] };
     const { violation } = trace;
     if (!violation?.nodes.includes(end)) return [contents];
     const first = tracks.lastExchange(end, trace.endedBy(violation.at - 1e-9)) ?? 0;
@@ -178,12 +180,13 @@ class Cards {
       const source = String([versions, peersChanged, exchange, !violation, last, this.width]);
       if (source === this.sources[end]) return;
       this.sources[end] = source;
-      card.replaceChildren(...this.rows(end, { readings, exchange, violation, last, peers }));
+      const tornText = tracks.tear(end, state)?.text ?? "";
+      card.replaceChildren(...this.rows(end, { readings, exchange, violation, tornText, last, peers }));
     });
   }
 
   /** @type {(end: number, contents: CardContents) => HTMLElement[]} */
-  rows(end, { readings: { shown, held, seen, service, disk }, exchange, violation, last, peers }) {
+  rows(end, { readings: { shown, held, seen, service, disk }, exchange, violation, tornText, last, peers }) {
     const { trace } = this;
     const [cells, width] = [CELL, CHARACTER].map((unit) => Math.floor((this.width - CARD_PADDING) / unit));
     /** @type {(reading: Reading, name: string, peers: Json[]) => HTMLElement[]} */
@@ -200,7 +203,7 @@ class Cards {
     else if (seen) rows.push(...dataRows(seen, "sum", []), cardRow("note", `seen at ${seconds(seen.since)}`));
     if (service) rows.push(...dataRows(service, "timestamp", []));
     // A server that shows its state saves it all the time, and each save is unsynced for a moment.
-    if (disk && !shown) rows.push(...diskRows(disk));
+    if (disk && !shown) rows.push(...diskRows(disk, tornText));
     return rows;
   }
 

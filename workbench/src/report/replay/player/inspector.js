@@ -293,6 +293,9 @@ const stepCaveat = (tracks, end, kind, { delivery, time, ended }) => {
     : undefined;
 };
 
+/** How much of a torn disk's end is quoted. */
+const TORN_CHARACTERS = 60;
+
 /** @type {(tracks: Tracks, node: number, state: PlayerState, width: number) => SectionContents} */
 const diskSection = (tracks, node, state, width) => {
   if (!tracks.values(node, "disk").length) return [];
@@ -301,8 +304,13 @@ const diskSection = (tracks, node, state, width) => {
   const { text, synced, torn } = reading.value;
   const when = `at ${seconds(reading.since)}`;
   const status = synced ? `synced ${when}` : `written ${when}, not synced`;
-  // A log keeps a torn write while it grows, so the time of the last change isn't the time of the tear.
-  return [`Disk: ${status}${torn ? ", with a torn write" : ""}`, jsonBlock(String(text), width)];
+  const contents = jsonBlock(String(text), width);
+  const tear = tracks.tear(node, state);
+  if (!tear) return [`Disk: ${status}${torn ? ", with a torn write" : ""}`, contents];
+  if (tear.at === reading.since && synced) return [`Disk: torn ${when}`, contents];
+  const note = inspectorNote(`A kill tore a write at ${seconds(tear.at)}. The disk then ended with:`);
+  const end = make("pre", { class: "replay-json" }, ending(tear.text, TORN_CHARACTERS));
+  return [`Disk: ${status}, with a torn write`, note, end, inspectorNote("It now holds:"), contents];
 };
 
 /**

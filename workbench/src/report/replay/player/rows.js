@@ -194,15 +194,15 @@ const plainFields = (shown) => {
 };
 
 /**
- * A disk, while a kill could damage it or has done so. Otherwise, the inspector shows it.
- * @type {(reading: Reading) => HTMLElement[]}
+ * A disk, while a kill could damage it or has done so. Otherwise, the inspector shows it. The row quotes the end of the
+ * write in question. `tornText` is what the disk held when it was torn.
+ * @type {(reading: Reading, tornText: string) => HTMLElement[]}
  */
-const diskRows = ({ value }) => {
+const diskRows = ({ value }, tornText) => {
   const { text = "", synced, torn } = isObject(value) ? value : {};
-  const flag = synced === false ? "unsynced" : torn ? "torn" : undefined;
-  return flag
-    ? [cardRow("disk", rowPart("name", "disk"), rowPart(flag, flag), rowPart("text", truncated(valueText(text), 10)))]
-    : [];
+  if (synced !== false && !torn) return [];
+  const [flag, contents] = synced === false ? ["unsynced", valueText(text)] : ["torn", tornText];
+  return [cardRow("disk", rowPart("name", "disk"), rowPart(flag, flag), rowPart("text", ending(contents, 10)))];
 };
 
 /** @type {(mark: ViolationMark) => HTMLElement} */

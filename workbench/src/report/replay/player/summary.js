@@ -46,6 +46,9 @@ const isEqual = (one, other) => JSON.stringify(one) === JSON.stringify(other);
 /** @type {(text: string, length: number) => string} */
 const truncated = (text, length) => (text.length > length ? `${text.slice(0, length - 1)}…` : text);
 
+/** @type {(text: string, length: number) => string} */
+const ending = (text, length) => (text.length > length ? `…${text.slice(1 - length)}` : text);
+
 /**
  * A numeric key gets a prefix, so that it can't be mistaken for a value.
  * @type {(key: Json) => string}

@@ -138,6 +138,22 @@ class Tracks {
   }
 
   /**
+   * A disk's contents just after the kill that has torn a write, while that write remains. A log keeps it as it grows.
+   * Nothing if that kill may have happened before the trace starts.
+   * @type {(node: number, point: RunPoint) => { at: number, text: string } | undefined}
+   */
+  tear(node, point) {
+    const changes = this.byName.get(`${node} disk`)?.changes ?? [];
+    let tear;
+    for (let index = this.count(node, "disk", point) - 1; index >= 0; index--) {
+      const [at, disk] = changes[index];
+      if (!isObject(disk) || !disk.torn) break;
+      tear = { at, text: String(disk.text) };
+    }
+    return tear && tear.at >= this.trace.from ? tear : undefined;
+  }
+
+  /**
    * Nothing while the state is unknown. After a step, only what that step has changed is recent.
    * @type {(end: number, kind: string, point: RunPoint) => Reading | undefined}
    */
