@@ -1,5 +1,6 @@
 //! The book: every page as its readers see it. `make test-browser` builds it first.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 
@@ -13,6 +14,7 @@ crate::tests![
     every_page_looks_right_on_a_desktop,
     old_addresses_redirect_in_a_book_opened_from_files,
     every_replay_plays,
+    every_caption_shows_its_event,
     a_replay_of_logs_leaves_a_gap_for_a_skipped_offset,
     a_replay_has_its_picture_one_caption_and_play_on_one_screen,
     other_controls_are_folded_unless_the_page_or_a_click_opens_them,
@@ -175,6 +177,30 @@ async fn every_replay_plays(browser: &Browser) -> Result<()> {
     }
     assert!(count >= 5, "only {count} replays");
     page.close().await
+}
+
+async fn every_caption_shows_its_event(browser: &Browser) -> Result<()> {
+    let mut events_by_page: BTreeMap<String, Vec<String>> =
+        toml::from_str(include_str!("captions.toml"))?;
+    let page = browser.page(View::DESK).await?;
+    for file in pages_with(REPLAY_MARK)? {
+        let name = file.file_stem().unwrap_or_default().display().to_string();
+        page.open_file(&file, "").await?;
+        let pictures: Vec<(String, Vec<String>)> =
+            page.evaluate(include_str!("captioned_pictures.js")).await?;
+        let events = events_by_page.remove(&name).unwrap_or_default();
+        assert_eq!(events.len(), pictures.len(), "{name}: list each caption in captions.toml");
+        for (event, (caption, lines)) in events.iter().zip(pictures) {
+            let is_shown = lines.iter().any(|line| has_in_order(line, event.split(" … ")));
+            assert!(is_shown, "{name}: `{caption}` doesn't show `{event}`, but {lines:#?}");
+        }
+    }
+    assert!(events_by_page.is_empty(), "these pages have no replay: {events_by_page:?}");
+    page.close().await
+}
+
+fn has_in_order<'a>(text: &str, mut parts: impl Iterator<Item = &'a str>) -> bool {
+    parts.try_fold(text, |rest, part| Some(rest.split_once(part)?.1)).is_some()
 }
 
 async fn a_replay_of_logs_leaves_a_gap_for_a_skipped_offset(browser: &Browser) -> Result<()> {
