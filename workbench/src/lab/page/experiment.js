@@ -14,9 +14,14 @@ const withSetting = (experiment, name, value) => {
 
 const withSteps = (experiment, steps) => ({ ...experiment, steps: steps.toSorted((one, other) => one.at - other.at) });
 
-/** A message has one step at most, and a moment has one change of members at most. */
+/**
+ * A message has one step at most, and a moment has one change of members at most. A fault replaces an equal one, which
+ * a second key press adds if it comes before the new run.
+ */
 const withStep = (experiment, step) => {
-  const isSameChange = (other) => step.do === "reconfigure" && other.do === step.do && other.at === step.at;
+  const isSameChange = (other) => step.do === "reconfigure"
+    ? other.do === step.do && other.at === step.at
+    : step.do !== "ask" && isEqual(other, step);
   return withSteps(experiment, [...experiment.steps.filter((other) => !isSameMessage(other, step) && !isSameChange(other)), step]);
 };
 
@@ -45,6 +50,9 @@ const puzzleAllows = (puzzle, step) =>
 /** A puzzle's experiment with the player's steps added. */
 const inPuzzle = ({ start }, steps) => withSteps(start, [...start.steps.map((step) => ({ ...step, fixed: true })), ...steps]);
 
+/** Marks an experiment that comes from a puzzle's solution. Edits and links keep the mark. */
+const asRevealed = (experiment) => ({ ...experiment, isUnscored: true, isRevealed: true });
+
 /**
  * The experiment of a link, in a puzzle. A link can hold anything, such as an earlier version of the puzzle. If it has
  * another start, or steps that the puzzle doesn't allow, it runs as it is, but `isUnscored`.
@@ -59,7 +67,8 @@ const linkedInPuzzle = (puzzle, linked) => {
   const own = linked.steps.filter((step) => !step.fixed);
   const isByTheRules = startOf(linked) === startOf(inPuzzle(puzzle, []))
     && own.every((step) => step.recovery || puzzleAllows(puzzle, step));
-  return isByTheRules ? inPuzzle(puzzle, own) : { ...linked, isUnscored: true };
+  if (!isByTheRules) return { ...linked, isUnscored: true };
+  return linked.isRevealed ? asRevealed(inPuzzle(puzzle, own)) : inPuzzle(puzzle, own);
 };
 
 /** An experiment with those before it and those that were undone. */

@@ -22,9 +22,19 @@ const MOST_MARKS = 2;
  * @property {Partial<Record<string, Reading>>} readings by kind
  * @property {number} [exchange]
  * @property {Violation} [violation]
+ * @property {string} tornText
  * @property {number} last
  * @property {Json[]} peers
  */
+
+/**
+ * Whether a mark of the violation already shows this request, or the request that this message answers.
+ * @type {(trace: PlayerTrace, message: number, violation?: Violation) => boolean}
+ */
+const isQuoted = (trace, message, violation) => {
+  const request = trace.dest[message] < 0 ? trace.request[message] : message;
+  return violation?.marks.some((mark) => mark.request === request) ?? false;
+};
 
 class Cards {
   /** @param {PlayerTrace} trace */
@@ -104,10 +114,14 @@ class Cards {
       trace.dest[message] < 0
         ? (summariseRequest(trace, trace.request[message]) + summariseOutcome(trace, message)).length
         : summariseRequest(trace, message).length;
-    const exchange = largest(tracks.exchanges[end] ?? [], length);
-    const contents = { readings, exchange, last: 0, peers: [] };
+    const exchanges = tracks.exchanges[end] ?? [];
+    const tornText = String(Object(readings.disk?.value).text);
+    const contents = { readings, exchange: largest(exchanges, length), tornText, last: 0, peers: [] };
     const { violation } = trace;
-    return violation?.nodes.includes(end) ? [contents, { ...contents, violation }] : [contents];
+    if (!violation?.nodes.includes(end)) return [contents];
+    const first = tracks.lastExchange(end, trace.endedBy(violation.at - 1e-9)) ?? 0;
+    const besideMarks = exchanges.filter((message) => message >= first && !isQuoted(trace, message, violation));
+    return [contents, { ...contents, exchange: largest(besideMarks, length), violation }];
   }
 
   /** How many entries of a log a card shows. */
@@ -158,19 +172,21 @@ class Cards {
     const version = (/** @type {Reading | undefined} */ reading) => [reading?.since, reading?.after, reading?.isRecent];
     const peersChanged = all.map(({ held }) => version(held));
     this.cards.forEach((card, end) => {
-      const exchange = tracks.lastExchange(end, state.ended);
       const violation = state.violation?.nodes.includes(end) ? state.violation : undefined;
+      const latest = tracks.lastExchange(end, state.ended);
+      const exchange = latest !== undefined && isQuoted(this.trace, latest, violation) ? undefined : latest;
       const [readings, last] = [all[end], windowEnds[end]];
       const versions = Object.values(readings).map(version);
       const source = String([versions, peersChanged, exchange, !violation, last, this.width]);
       if (source === this.sources[end]) return;
       this.sources[end] = source;
-      card.replaceChildren(...this.rows(end, { readings, exchange, violation, last, peers }));
+      const tornText = tracks.tear(end, state)?.text ?? "";
+      card.replaceChildren(...this.rows(end, { readings, exchange, violation, tornText, last, peers }));
     });
   }
 
   /** @type {(end: number, contents: CardContents) => HTMLElement[]} */
-  rows(end, { readings: { shown, held, seen, service, disk }, exchange, violation, last, peers }) {
+  rows(end, { readings: { shown, held, seen, service, disk }, exchange, violation, tornText, last, peers }) {
     const { trace } = this;
     const [cells, width] = [CELL, CHARACTER].map((unit) => Math.floor((this.width - CARD_PADDING) / unit));
     /** @type {(reading: Reading, name: string, peers: Json[]) => HTMLElement[]} */
@@ -181,14 +197,13 @@ class Cards {
     };
     const marks = violation?.marks.filter(({ node }) => node === end).slice(-MOST_MARKS) ?? [];
     const rows = marks.map(violationRow);
-    // The marks take the place of the latest request.
-    if (exchange !== undefined && !marks.length) rows.push(clientRow(trace, exchange));
+    if (exchange !== undefined) rows.push(clientRow(trace, exchange));
     if (shown) rows.push(...shownRows(shown, logCells(shown.value, last, this.entries, violation?.index), width));
     if (held) rows.push(...dataRows(held, "sum", peers));
     else if (seen) rows.push(...dataRows(seen, "sum", []), cardRow("note", `seen at ${seconds(seen.since)}`));
     if (service) rows.push(...dataRows(service, "timestamp", []));
     // A server that shows its state saves it all the time, and each save is unsynced for a moment.
-    if (disk && !shown) rows.push(...diskRows(disk));
+    if (disk && !shown) rows.push(...diskRows(disk, tornText));
     return rows;
   }
 
