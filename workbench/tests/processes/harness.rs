@@ -290,7 +290,7 @@ impl Finished {
         let last = match code {
             0 => "Everything looks good! ヽ(‘ー`)ノ",
             1 => "Analysis invalid! (ﾉಥ益ಥ）ﾉ ┻━┻",
-            _ => "Errors occurred during analysis, but no anomalies found. ಠ~ಠ",
+            _ => "Analysis inconclusive, but no anomalies found. ಠ~ಠ",
         };
         assert_eq!(self.stdout.lines().last(), Some(last), "{text}");
         for words in words {

@@ -36,11 +36,11 @@ impl Verdict {
         verdicts.into_iter().max().unwrap_or(Verdict::Valid)
     }
 
-    /// The last line of a run's output, as Maelstrom prints it.
+    /// The last line of a run's output. The lines are Maelstrom's, except that an unknown run doesn't speak of errors.
     pub fn last_line(self) -> &'static str {
         match self {
             Verdict::Valid => "Everything looks good! ヽ(‘ー`)ノ",
-            Verdict::Unknown => "Errors occurred during analysis, but no anomalies found. ಠ~ಠ",
+            Verdict::Unknown => "Analysis inconclusive, but no anomalies found. ಠ~ಠ",
             Verdict::Invalid => "Analysis invalid! (ﾉಥ益ಥ）ﾉ ┻━┻",
         }
     }

@@ -64,8 +64,8 @@ impl Untested {
         if !input.must_test_restart {
             return None;
         }
-        let what =
-            format!("restarts, because {}, or edit a scenario", restarts::why_untested(input)?);
+        let why = restarts::why_untested(input)?;
+        let what = format!("restarts, because {why}, try another seed, or edit a scenario");
         Some(Untested { finding: Finding::UNTRIED_RESTARTS, what, is_required: input.strict })
     }
 
