@@ -29,6 +29,10 @@ pub trait Workload: Sized + 'static {
     /// If so, it doesn't get the probes of `--must-serve`. Without final requests, it always gets them.
     const FINAL_REQUESTS_COME_LAST: bool = true;
 
+    /// How long some node must be unreachable, while no fault starts or ends, before [`check`](Self::check) has
+    /// something to judge. If a seed's kills and pauses leave no such time, a run without `--draw` gets other ones.
+    const MIN_FAILURE_TIME: Duration = Duration::ZERO;
+
     /// The bodies of the requests: an enum with `#[serde(tag = "type")]`. Each variant is a kind of operation. A run is
     /// only valid if every kind succeeds once the faults have ended (`--must-serve`).
     type Request: Serialize + DeserializeOwned;

@@ -5,6 +5,7 @@
 
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use clap::ValueEnum;
 use common::{Mutex, catch_panic};
@@ -41,6 +42,7 @@ pub struct KnownWorkload {
 struct Code {
     of_type: TypeId,
     operations: &'static [&'static str],
+    min_failure_time: Duration,
     session: fn(&SessionOptions) -> Box<dyn Session>,
     judge: fn(&record::History, &NodeNames, Option<u64>) -> Option<Objection>,
 }
@@ -63,8 +65,13 @@ pub fn define<W: Workload>() {
             assert!(code.of_type == of_type, "two workloads are called `{name}`: rename one")
         }
         None => {
-            let code =
-                Code { of_type, operations, session: CustomSession::<W>::boxed, judge: judge::<W> };
+            let code = Code {
+                of_type,
+                operations,
+                min_failure_time: W::MIN_FAILURE_TIME,
+                session: CustomSession::<W>::boxed,
+                judge: judge::<W>,
+            };
             known.insert(name, Box::leak(Box::new(KnownWorkload { name, code: Some(code) })));
         }
     }
@@ -90,6 +97,12 @@ pub fn find(name: &str) -> Option<&'static KnownWorkload> {
 /// Every workload that has been defined or declared.
 pub fn known() -> Vec<&'static KnownWorkload> {
     KNOWN.lock().values().copied().collect()
+}
+
+/// The [`Workload::MIN_FAILURE_TIME`] of the workload called `name`. It is zero unless that workload is defined.
+pub fn min_failure_time(name: &str) -> Duration {
+    let code = KNOWN.lock().get(name).and_then(|known| known.code.as_ref());
+    code.map_or(Duration::ZERO, |code| code.min_failure_time)
 }
 
 /// Whether a workload may have this name. Runs are saved in `store/NAME`, so names such as `latest` are reserved.

@@ -22,8 +22,8 @@ use world::plan::{Draw, Plan};
 use world::random;
 
 use super::faults::with_faults_of;
-use super::pick;
 use super::schedule::{self, VARIATION_PERIOD, Variation};
+use super::{outages, pick};
 use crate::options::draw_flag::Flag;
 use crate::options::{Concurrency, MAX_WORKERS, Options};
 
@@ -89,7 +89,8 @@ fn few_operations(options: &Options) -> f64 {
 }
 
 pub(super) fn plan(options: &Options, draw: &Draw, seed: u64) -> Plan {
-    let plan = Plan::drawn(draw.clone(), seed).with_node_faults(options.node_nemesis(seed));
+    let plan =
+        Plan::drawn(draw.clone(), seed).with_node_faults(outages::nemesis(options, draw, seed));
     let plan = options.with_reconfigurations(plan, draw, &[], seed);
     match options.clock_nemesis(seed) {
         Some(nemesis) => plan.with_clock_faults(nemesis),

@@ -37,7 +37,7 @@ pub const RUNS: &[(&str, &str, Verdict, &str)] = &[
         "Members",
     ),
     ("raft-membership.txt", "make simulate MODULE=raft-membership SEED=2", Valid, "Members"),
-    ("two-phase-commit.txt", "make simulate MODULE=two-phase-commit SEED=2", Valid, "Targets"),
+    ("two-phase-commit.txt", "make simulate MODULE=two-phase-commit SEED=1", Valid, "Targets"),
     ("commit-record.txt", "make simulate MODULE=commit-record SEED=1", Valid, "Messages"),
     (
         "turn-percolator.txt",
