@@ -9,6 +9,7 @@ use workbench_make::own_stage::{OutdatedChecker, has_rule_tests};
 use workbench_make::workspace::{FlagsFor, StageCrate};
 use workbench_make::{Invocation, Variable};
 use world::error::Error;
+use world::plan::scenario::ScenarioFile;
 use world::text::{counted, joined};
 
 use super::Unmet;
@@ -96,6 +97,8 @@ pub struct Requirements {
     /// The checks that the stage doesn't get, such as `rule tests`. It can meet its challenge without them, because its
     /// protocol needn't be the chapter's.
     waived: Option<&'static str>,
+    /// Whether a checkpoint is omitted because it needs simulated wall clocks.
+    skips_clock_faults: bool,
 }
 
 #[derive(Debug)]
@@ -119,6 +122,7 @@ impl Assignment {
             listed: None,
             gaps: vec![],
             waived: None,
+            skips_clock_faults: false,
         };
         if let Some(name) = &self.challenge {
             self.add_challenge(&mut requirements, name)?;
@@ -219,6 +223,12 @@ fn keeps_the_challenge(word: &str, challenge: &Challenge) -> bool {
     is_repeated_switch || STRICTER_FLAGS.contains(&word)
 }
 
+/// A checkpoint that can't be read is kept, so that its run reports the error.
+fn has_clock_faults(checkpoint: &Checkpoint) -> bool {
+    let options = ScenarioFile::open(&checkpoint.path).and_then(Options::parse_scenario);
+    options.is_ok_and(|options| options.has_clock_faults())
+}
+
 fn has_workload(stage: &str) -> bool {
     StageCrate::find(Path::new(""), stage).has_workload(Path::new(""))
 }
@@ -242,6 +252,11 @@ impl Requirements {
             self.gaps.push(Gap::CheckpointsTurnedOff);
         } else {
             self.checkpoints = Checkpoint::find(challenge)?;
+            if !self.subject.is_simulated() || !runner::system::is_intercepted() {
+                let count = self.checkpoints.len();
+                self.checkpoints.retain(|checkpoint| !has_clock_faults(checkpoint));
+                self.skips_clock_faults = self.checkpoints.len() < count;
+            }
         }
         Ok(())
     }
@@ -279,6 +294,9 @@ impl Requirements {
             untested.push("the rule tests".to_owned());
         }
         untested.extend(options.only_simulated().into_iter().map(str::to_owned));
+        if self.skips_clock_faults {
+            untested.push("wrong clocks".to_owned());
+        }
         let simulated_seeds = default_seeds(&self.flags);
         if seeds < simulated_seeds && self.default_seeds() < simulated_seeds {
             untested.push(counted(simulated_seeds, "seed"));
@@ -404,6 +422,7 @@ mod tests {
     fn a_programs_pass_names_what_only_a_simulation_tests() {
         for (challenge, untested) in [
             ("percolator", "clock skew"),
+            ("ids-restart", "wrong clocks"),
             ("broadcast-3c", "stretched partitions"),
             ("broadcast-3d", "stretched partitions and 100 seeds"),
             ("raft-kv", "1000 seeds"),

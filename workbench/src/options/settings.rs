@@ -56,6 +56,13 @@ impl Options {
 
     /// The options for running a scenario. Fails with the line number if the scenario is invalid.
     pub fn of_scenario(file: ScenarioFile) -> Result<Options, Error> {
+        let options = Options::parse_scenario(file)?;
+        options.check()?;
+        Ok(options)
+    }
+
+    /// Like [`Options::of_scenario`], but doesn't check that this system can run the scenario.
+    pub(crate) fn parse_scenario(file: ScenarioFile) -> Result<Options, Error> {
         let parse = |flags: Vec<String>| Options::parse(flags.iter().map(String::as_str));
         let options = match file.flags(&keys(), |_| Ok(())).map(parse) {
             Ok(Ok(options)) => Ok(options),
@@ -63,9 +70,7 @@ impl Options {
             _ => parse(Options::flags_of_scenario(&file)?),
         };
         let options = options.map_err(|error| Error::Usage(error.to_string()))?;
-        let options = Options { scenario: Some(file), ..options };
-        options.check()?;
-        Ok(options)
+        Ok(Options { scenario: Some(file), ..options })
     }
 
     /// The whole plan for `seed`, converted to a scenario. Fails with the line number if `--scenario` is invalid.
