@@ -39,6 +39,8 @@ fn accepting_a_ballot_also_promises_it(cluster: &mut Cluster) {
     cluster.round_trip("n1", "n2");
     assume_success(cluster, cas, "n1's cas");
     cluster.deliver(&old_accept);
+    // A node's proposals may take turns, so n0's cas must end before its read can start.
+    cluster.isolate("n0");
     let read = cluster.request("n0", json!({"type": "read", "key": 0}));
     cluster.exchange("n0", &["n2"]);
     assume_success(cluster, read, "n0's read");

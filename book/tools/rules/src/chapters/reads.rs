@@ -1,5 +1,5 @@
 //! Raft: reads. A deposed leader's stopped clock would make a correct lease look wrong, so a test reads from such a
-//! leader only if it has no lease.
+//! leader only if it has no lease, or after its clock has caught up.
 
 use serde_json::json;
 
@@ -13,6 +13,8 @@ pub const RULES: &[Rule] = rules![
         => "A new leader appends a no-op entry, and answers reads once that is committed.",
     a_heartbeat_from_an_earlier_term_confirms_no_read: "raft-reads, rule 4"
         => "A leader never resets `round`, because a reply in its term may answer a request from an earlier term.",
+    a_restarted_follower_does_not_undercut_a_lease: "raft-reads, exercise 3"
+        => "If leaders use leases, a restarted node supports no candidate until any lease that it has granted is over.",
 ];
 
 /// More rounds than the reads of n0's second term need.
@@ -65,6 +67,29 @@ fn a_heartbeat_from_an_earlier_term_confirms_no_read(cluster: &mut Cluster) {
     let why = format!("n0 answers the read without {append}, which n2 has already acknowledged.");
     require(!cluster.has_succeeded(late_read), &why);
     assume_quick_reelection(is_late);
+}
+
+/// Without leases, n2 is elected too, but n0 then answers no read.
+fn a_restarted_follower_does_not_undercut_a_lease(cluster: &mut Cluster) {
+    cluster.start_with_leader(3);
+    cluster.commit("n0", &["n1", "n2"]);
+    cluster.replicate("n0", &["n1", "n2"]);
+    cluster.restart("n1");
+    let restarted = cluster.now("n1");
+    if cluster.campaign("n2", &["n1"]).is_none() {
+        return;
+    }
+    let elected = cluster.now("n2");
+    cluster.take_office("n2", &["n1"]);
+    cluster.commit("n2", &["n1"]);
+
+    // Either node may have waited for the lease to end, so just as much time must pass for n0.
+    let waited = (cluster.now("n1") - restarted) + (cluster.now("n2") - elected);
+    cluster.note(format!("n0's clock runs for {} ms.", waited.as_millis()));
+    cluster.wait("n0", waited);
+    let late_read = request_read(cluster, "n0");
+    let why = "n0 answers the read without the transaction that n2 has already acknowledged.";
+    require(!cluster.has_succeeded(late_read), why);
 }
 
 fn request_read(cluster: &mut Cluster, node: &str) -> RequestId {

@@ -82,6 +82,7 @@ fn add_reads(table: &mut Table) {
     table.wrong("one reply confirms a read", with(&[ReadIndex, OneAckConfirmsReads]));
     table.wrong("a transaction with a read skips the log", with(&[ReadIndex, AnyReadSkipsLog]));
     table.wrong("a lease outlasts the timeout", with(&[Lease, LeaseOutlastsTimeout]));
+    table.unseen("a restart forgets the lease", with(&[Lease, RestartForgetsLease, Claims]));
 }
 
 fn add_sessions(table: &mut Table) {
@@ -157,7 +158,7 @@ fn add_membership(table: &mut Table) {
 fn add_suggestions(table: &mut Table) {
     table.challenge("raft-dedup");
     table.right("quorums of a configuration", Program::of::<PlainMembership>());
-    table.challenge("paxos");
+    table.challenge("raft-kv-restart");
     table.right("a key-value store on Raft's log", raft(&[], &[Claims]));
 }
 

@@ -2,12 +2,14 @@
 //!
 //! Both have two phases, in each of which a node asks all nodes, including itself, and waits for a majority.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use tokio::sync::broadcast;
+use tokio::time::{Instant, timeout_at};
 
 use super::design::{Twists, number, pause};
 use super::machine::{compare, existing};
@@ -42,7 +44,13 @@ pub enum Twist {
     /// With an odd number of nodes, this makes no difference.
     HalfSuffices,
     WaitsForAll,
+    /// With [`OneWayMessages`]. A proposer counts a promise for the right key, whatever its ballot.
+    CountsLateReplies,
     // Correct variations.
+    /// A node's proposals wait for each other.
+    TakesTurns,
+    /// Replies are ordinary messages, which name the request that they answer.
+    OneWayMessages,
     /// A proposer whose first phase fails tries again after a random backoff.
     Retries,
     /// Of two replies with the same version, the later one wins. Otherwise the earlier one does.
@@ -52,7 +60,7 @@ pub enum Twist {
 /// A timestamp or a ballot: a counter, and the number of its node.
 type Version = (u64, usize);
 
-#[derive(Clone, Default, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Register {
     promised: Version,
     version: Version,
@@ -66,7 +74,7 @@ struct State {
     counters: BTreeMap<u64, u64>,
 }
 
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
     Read { key: u64 },
@@ -74,9 +82,11 @@ pub enum Request {
     Cas { key: u64, from: Value, to: Value },
     Query { key: u64, ballot: Version },
     Store { key: u64, version: Version, value: Value },
+    Ask { request: Box<Request> },
+    Answer { request: Box<Request>, response: Response },
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
     ReadOk { value: Value },
@@ -90,6 +100,9 @@ pub struct Server {
     node: Node,
     twists: Twists<Twist>,
     state: Mutex<State>,
+    turn: tokio::sync::Mutex<()>,
+    /// The one-way replies that arrive, each with its sender and its request.
+    answers: broadcast::Sender<(String, Request, Response)>,
 }
 
 impl Handler for Server {
@@ -105,10 +118,16 @@ impl Handler for Server {
         if twists.has(ReusesBallots) {
             state.counters.clear();
         }
-        Server { node, twists, state: Mutex::new(state) }
+        Server {
+            node,
+            twists,
+            state: Mutex::new(state),
+            turn: Default::default(),
+            answers: broadcast::Sender::new(1_024),
+        }
     }
 
-    async fn handle(&self, request: Request) -> Result<Response> {
+    async fn handle_from(&self, src: &str, request: Request) -> Result<Response> {
         match request {
             Request::Read { key } => {
                 Ok(Response::ReadOk { value: existing(self.change(key, |_| None).await?)? })
@@ -120,6 +139,15 @@ impl Handler for Server {
                 let found = self.change(key, |found| (*found == from).then(|| to.clone())).await?;
                 compare(found, &from).map(|()| Response::CasOk)
             }
+            Request::Ask { request } => {
+                let response = self.answer_peer(*request.clone())?;
+                self.node.send(src, &Request::Answer { request, response: response.clone() });
+                Ok(response)
+            }
+            Request::Answer { request, response } => {
+                let _ = self.answers.send((src.to_owned(), *request, response.clone()));
+                Ok(response)
+            }
             request => self.answer_peer(request),
         }
     }
@@ -128,6 +156,7 @@ impl Handler for Server {
 impl Server {
     /// Replaces a key's value by what `change` returns, if anything. Returns the previous value.
     async fn change(&self, key: u64, change: impl Fn(&Value) -> Option<Value>) -> Result<Value> {
+        let _turn = if self.twists.has(TakesTurns) { Some(self.turn.lock().await) } else { None };
         let mut outcome = self.attempt(key, &change).await?;
         if self.twists.has(RetriesUnacknowledged) && matches!(outcome, Err(0 | 1)) {
             outcome = self.attempt(key, &change).await?;
@@ -198,6 +227,9 @@ impl Server {
 
     /// The registers of the nodes that grant a request, until a majority has, a node rejects it, or time runs out.
     async fn ask_nodes(&self, key: u64, request: Request) -> Vec<Register> {
+        if self.twists.has(OneWayMessages) {
+            return self.ask_with_one_way_messages(key, request).await;
+        }
         let mut replies = self.node.rpc_peers(&request, PHASE_TIMEOUT);
         let (mut reply, mut registers) = (self.answer_peer(request), vec![]);
         loop {
@@ -216,6 +248,43 @@ impl Server {
             }
             let Some((_, next)) = replies.next().await else { return registers };
             reply = next;
+        }
+    }
+
+    /// Like [`ask_nodes`](Self::ask_nodes), but keeps waiting after a rejection.
+    async fn ask_with_one_way_messages(&self, key: u64, request: Request) -> Vec<Register> {
+        let mut answers = self.answers.subscribe();
+        for peer in self.node.peers() {
+            self.node.send(peer, &Request::Ask { request: Box::new(request.clone()) });
+        }
+        if let Ok(own) = self.answer_peer(request.clone()) {
+            let _ = self.answers.send((self.node.id().to_owned(), request.clone(), own));
+        }
+
+        let deadline = Instant::now() + PHASE_TIMEOUT;
+        let mut voters = BTreeSet::new();
+        let mut registers = vec![];
+        while !self.is_majority(&registers)
+            && let Ok(Ok((node, asked, response))) = timeout_at(deadline, answers.recv()).await
+        {
+            match response {
+                _ if !self.is_same_request(&asked, &request) => {}
+                Response::Granted { register } if voters.insert(node) => registers.push(register),
+                Response::Rejected { promised } => drop(self.next_version(key, promised.0)),
+                _ => {}
+            }
+        }
+        registers
+    }
+
+    fn is_same_request(&self, one: &Request, other: &Request) -> bool {
+        match (one, other) {
+            (Request::Query { key, .. }, Request::Query { key: other_key, .. })
+                if self.twists.has(CountsLateReplies) =>
+            {
+                key == other_key
+            }
+            _ => one == other,
         }
     }
 

@@ -10,7 +10,9 @@ use common::{Handler, Node, Result};
 
 use super::design::{pause, twisted_subject};
 use super::raft::Twist::{self, *};
-use super::registers::Twist::{LastReplyWins, Paxos, PromisesNotSaved, Retries};
+use super::registers::Twist::{
+    LastReplyWins, OneWayMessages, Paxos, PromisesNotSaved, Retries, TakesTurns,
+};
 use super::{electives, multi_paxos, raft, registers};
 
 const FIGURE_8: &str = "a_majority_does_not_commit_an_entry_from_an_earlier_term";
@@ -21,10 +23,11 @@ const REJECTING_LEADER: &[Twist] = &[EmptyEntryPerTerm, RejectsBeforeOwnEntry, M
 const WAITING_LEADER: &[Twist] = &[EmptyEntryPerTerm, WaitsForOwnEntry, MaxBatch(64)];
 
 /// Correct designs, each with the last challenge that it meets.
-const DESIGNS: [(&str, &[Twist]); 21] = [
+const DESIGNS: [(&str, &[Twist]); 22] = [
     ("raft-dedup", &[]),
     ("raft-dedup", &[Batches]),
     ("raft-dedup", &[StepsBackByOne]),
+    ("raft-dedup", &[StepsBackByTerm, MaxBatch(64)]),
     ("raft-dedup", &[NoForwarding]),
     ("raft-dedup", &[PreVote, EmptyEntryPerTerm]),
     ("raft-dedup", REJECTING_LEADER),
@@ -96,6 +99,13 @@ fn a_bug_breaks_the_rule_that_forbids_it() {
         (raft(&[TruncatesAtEveryAppend]), "a_follower_keeps_what_it_has_acknowledged"),
         (raft(&[RejectionsAcknowledge]), "a_rejection_does_not_count"),
         (raft(&[HeartbeatAlwaysMatches]), "a_follower_commits_no_entry_that_it_must_replace"),
+        (raft(&[CountsUnsentEntries]), "a_reply_acknowledges_only_what_its_request_carried"),
+        (
+            raft(&[StepsBackByTerm, MaxBatch(64), CommitsToOwnEnd]),
+            "a_follower_commits_no_further_than_the_request_reaches",
+        ),
+        (raft(&[IdFromContents]), "equal_transactions_are_both_executed"),
+        (raft(&[ReturnsLastError]), "a_rejected_copy_gives_the_client_no_definite_error"),
         (raft(&[Figure8]), FIGURE_8),
         (raft(&[PreVote, VoteNotSaved]), "a_restarted_leader_elects_no_rival_in_its_term"),
         (raft(&[PreVote, PollIgnoresLeader]), "a_follower_with_a_leader_rejects_pre_votes"),
@@ -105,6 +115,23 @@ fn a_bug_breaks_the_rule_that_forbids_it() {
         ),
     ] {
         let outcome = rules.iter().find(|rule| rule.name == name).expect(name).test(&subject);
+        assert!(matches!(outcome, Outcome::Broken(_)), "{name}: {outcome:?}");
+    }
+}
+
+#[test]
+fn a_wrong_answer_to_an_exercise_breaks_a_rule_that_the_right_answer_keeps() {
+    const LEASES: &[Twist] = &[PreVote, CheckQuorum, EmptyEntryPerTerm, Lease];
+    const SINGLE_SERVER: &[Twist] = &[SingleServerChanges, EmptyEntryPerTerm, NoClaimsOfVoters];
+    let rules = [rules_of("raft-reads"), rules_of("raft-membership")].concat();
+    for (design, bug, name) in [
+        (LEASES, RestartForgetsLease, "a_restarted_follower_does_not_undercut_a_lease"),
+        (SINGLE_SERVER, KeepsOverwrittenVoters, "an_overwritten_configuration_is_undone"),
+        (SINGLE_SERVER, ChangesBeforeOwnEntry, "competing_changes_cannot_both_decide"),
+    ] {
+        let rule = rules.iter().find(|rule| rule.name == name).expect(name);
+        assert_eq!(rule.test(&raft(design)), Outcome::Passed, "{name}");
+        let outcome = rule.test(&raft(&[design, &[bug]].concat()));
         assert!(matches!(outcome, Outcome::Broken(_)), "{name}: {outcome:?}");
     }
 }
@@ -142,6 +169,9 @@ fn other_designs_of_paxos_and_raft_pass() {
     for (challenge, subject) in [
         ("paxos", registers(&[Paxos])),
         ("paxos", registers(&[Paxos, Retries, LastReplyWins])),
+        ("paxos", registers(&[Paxos, TakesTurns])),
+        ("paxos", registers(&[Paxos, TakesTurns, Retries])),
+        ("paxos", registers(&[Paxos, OneWayMessages])),
         ("raft-reads", raft(&[Timers(50, 150), EmptyEntryPerTerm, Lease])),
         ("raft-sessions", raft(&[Sessions])),
         ("raft-membership", Subject::of::<electives::PlainMembership>()),

@@ -7,6 +7,7 @@ mod reads;
 mod replica;
 mod sessions;
 
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
 
 use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
@@ -59,6 +60,12 @@ pub enum Twist {
     StaleAcksCount,
     /// The rejection of an earlier term's request counts as an acknowledgement of its entries.
     RejectionsAcknowledge,
+    /// A follower limits its commit index only by the length of its log. With [`StepsBackByTerm`] and [`MaxBatch`].
+    CommitsToOwnEnd,
+    /// A node returns the error of its last attempt, even if that error is definite.
+    ReturnsLastError,
+    /// Equal transactions that write get the same ID.
+    IdFromContents,
     /// With [`ReadIndex`].
     AnyAckConfirmsReads,
     /// With [`Lease`].
@@ -87,6 +94,7 @@ pub enum Twist {
     OldRoundsConfirmReads,
     AnyReadSkipsLog,
     LeaseOutlastsTimeout,
+    RestartForgetsLease,
     // Bugs of `Snapshots` and `Sessions`.
     SnapshotOmitsTable,
     SnapshotOmitsTerm,
@@ -121,6 +129,8 @@ pub enum Twist {
     /// Needs [`EmptyEntryPerTerm`].
     SingleServerChanges,
     Claims,
+    /// With [`Claims`]. A node claims only leaders and entries.
+    NoClaimsOfVoters,
     /// The heartbeat interval and the shortest election timeout, in milliseconds.
     Timers(u64, u64),
     /// New entries wait for the next heartbeat.
@@ -145,6 +155,8 @@ pub enum Twist {
     KeepsRecentResults,
     /// After a rejection, as in the paper. Otherwise the leader skips to the end of the follower's log.
     StepsBackByOne,
+    /// After a conflict, the leader resends the whole term of the follower's entry.
+    StepsBackByTerm,
     /// A read waits for a round of heartbeats instead of a log entry.
     ReadIndex,
     /// A leader reads locally while a majority has recently promised not to vote.
@@ -285,6 +297,10 @@ impl Server {
         if self.twists.has(ReadsFromAnyCopy) && is_read_only(&txn) {
             return Ok(Response::TxnOk { txn: apply(&mut self.replica.lock().lists, txn) });
         }
+        if self.twists.has(IdFromContents) && !is_read_only(&txn) {
+            let id = BuildHasherDefault::<DefaultHasher>::new().hash_one(json!(txn)) >> 11;
+            return self.submit(Command { id, txn, oldest: None }).await;
+        }
         if !self.twists.has(Sessions) {
             let id = self.node.random_range(1..1 << 53);
             return self.submit(Command { id, txn, oldest: None }).await;
@@ -297,7 +313,8 @@ impl Server {
     }
 
     async fn submit(&self, mut command: Command) -> Result<Response> {
-        for _ in 0..if self.twists.has(AppliesDuplicates) { 1 } else { 2 } {
+        let attempts = if self.twists.has(AppliesDuplicates) { 1 } else { 2 };
+        for attempt in 1..=attempts {
             let leader = self.replica.lock().leader.clone();
             let request = Request::Execute { command: command.clone() };
             let result = match leader {
@@ -307,6 +324,9 @@ impl Server {
                 _ => self.execute(command.clone()).await,
             };
             match result {
+                Err(_) if attempt == attempts && self.twists.has(ReturnsLastError) => {
+                    return result;
+                }
                 Err(error) if error.code != ErrorCode::Abort => pause(200).await,
                 result => return result,
             }

@@ -358,11 +358,9 @@ impl Replica {
         }
     }
 
-    /// Whether a leader may still rely on this node not to vote. A restart counts as a heartbeat.
+    /// Whether a leader may still rely on this node not to vote.
     fn is_bound_by_lease(&self) -> bool {
-        self.twists.has(Lease)
-            && !self.twists.has(VotersIgnoreLease)
-            && self.last_heartbeat.elapsed() < self.timers().1
+        self.twists.has(Lease) && !self.twists.has(VotersIgnoreLease) && self.remembers_heartbeat()
     }
 
     fn has_lease(&self) -> bool {
@@ -472,6 +470,10 @@ impl Replica {
         let matches = own == after
             || self.twists.has(IgnoresPreviousTerm) && own.1 == after.1
             || self.twists.has(HeartbeatAlwaysMatches) && entries.is_empty();
+        if !matches && own.1 == after.1 && self.twists.has(StepsBackByTerm) {
+            let earlier = self.saved.log.iter().take_while(|(term, _)| *term < own.0).count();
+            return Message::Mismatch { after: after.1, length: self.compacted() + earlier };
+        }
         if !matches {
             return Message::Mismatch { after: after.1, length: self.length() };
         }
@@ -490,7 +492,8 @@ impl Replica {
         if self.last() != before {
             self.save();
         }
-        self.apply_up_to(committed.min(length));
+        let limit = if self.twists.has(CommitsToOwnEnd) { self.length() } else { length };
+        self.apply_up_to(committed.min(limit));
         Message::Appended { length, round }
     }
 

@@ -16,7 +16,13 @@ impl Replica {
     }
 
     pub(super) fn has_leader(&self) -> bool {
-        self.is_leader() || self.last_heartbeat.elapsed() < self.timers().1
+        self.is_leader() || self.remembers_heartbeat()
+    }
+
+    /// Whether the last heartbeat is recent. A restart counts as a heartbeat.
+    pub(super) fn remembers_heartbeat(&self) -> bool {
+        let has_forgotten = self.twists.has(RestartForgetsLease) && self.leader.is_none();
+        !has_forgotten && self.last_heartbeat.elapsed() < self.timers().1
     }
 
     pub(super) fn answer_poll(&mut self, peer: &str, last: Position) {

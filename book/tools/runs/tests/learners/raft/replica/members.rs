@@ -47,7 +47,7 @@ impl Replica {
         if !self.twists.has(KeepsOverwrittenVoters) || latest.length >= self.voters.length {
             self.voters = latest;
         }
-        if self.twists.has(Claims) {
+        if self.twists.has(Claims) && !self.twists.has(NoClaimsOfVoters) {
             self.node.claim(format!("voters after {:?}", self.last()), &self.voters.names);
         }
     }
