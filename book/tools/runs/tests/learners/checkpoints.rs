@@ -21,8 +21,8 @@ use super::registers::Twist::{Abd, HalfSuffices, IgnoresOwnPromise, Paxos, Reuse
 use super::saboteurs::{Act, Saboteur, When, sabotaged};
 use super::transactions::retries_every_few_seconds;
 use super::{
-    Is, Solution, backup, broadcast, causal, commit, consensus, counter, electives, logs, races,
-    raft, registers, shard_raft, shards, solutions, store, sweep,
+    Is, Solution, backup, broadcast, causal, commit, consensus, counter, electives, ids, logs,
+    races, raft, registers, shard_raft, shards, solutions, store, sweep,
 };
 
 pub fn checkpoints(challenge: &str) -> Vec<Checkpoint> {
@@ -48,6 +48,7 @@ pub fn starting_server(challenge: &str) -> Program {
         }
         "broadcast-restart" => broadcast::saving_with_bounded_queues(),
         "counter" => counter::numbers_its_reads(),
+        "ids-restart" => ids::with_fixed_blocks(),
         "paxos" => named("quorum"),
         "backup-sync" | "raft-sessions" => rejects_clients_at_n2(challenge),
         "raft-dedup" => twisted::<raft::Server, Twist>(&[CommitsOneBehind, AppliesDuplicates]),
@@ -84,7 +85,13 @@ pub fn partial_servers(challenge: &str) -> Vec<Program> {
     let raft = twisted::<raft::Server, Twist>;
     let registers = twisted::<registers::Server, registers::Twist>;
     match challenge {
-        "kafka-5b" | "kafka-5c" => vec![logs::gives_up_after_ten_conflicts()],
+        "counter" => vec![counter::retries_after_any_error()],
+        "kafka-5b" => {
+            vec![logs::gives_up_after_ten_conflicts(), mutations::named("log-retries-all")]
+        }
+        "kafka-5c" => vec![logs::gives_up_after_ten_conflicts(), logs::forwards_again()],
+        "txn-6b" | "txn-6c" => vec![named("wall-clock-txn")],
+        "ids-restart" => vec![named("snowflake-ids")],
         "causal-broadcast" => vec![loses_values_after_the_hundredth(challenge)],
         "heartbeat" => vec![grows_its_timeout(challenge)],
         "heartbeat-gossip" => vec![
@@ -95,8 +102,14 @@ pub fn partial_servers(challenge: &str) -> Vec<Program> {
         ],
         "backup-async" => {
             let [first, second] = backup::partial_async_servers();
-            vec![first, second, rejects_clients_at_n2(challenge)]
+            vec![
+                first,
+                second,
+                rejects_clients_at_n2(challenge),
+                mutations::named("backup-stale-reads"),
+            ]
         }
+        "backup-sync" => backup::partial_sync_servers().into(),
         "backup-views" => {
             let [first, second] = backup::partial_view_servers();
             vec![first, second, rejects_clients_at_n2(challenge)]
@@ -154,6 +167,7 @@ pub fn partial_servers(challenge: &str) -> Vec<Program> {
         "shard-routing" => shards::partial_servers().into(),
         "shard-raft" => shard_raft::partial_servers(),
         "two-phase-commit" => commit::partial_servers().into(),
+        "percolator" => vec![commit::without_rollback_marker()],
         _ => vec![],
     }
 }
@@ -249,6 +263,16 @@ fn a_batch_that_omits_a_dependency_misses_the_causal_backlog() {
         result,
         Err("seed 1: 50 happened before 150, but a read has 150 without 50".to_owned())
     );
+}
+
+#[test]
+fn bugs_that_a_sweep_may_miss_are_caught_by_a_checkpoint() {
+    let mut passing = solutions(&[Is::MissingCheckpoint]);
+    passing.extend(commit::servers(&[Is::MissingCheckpoint]));
+    passing.retain(|wrong| {
+        checkpoints(wrong.challenge).iter().all(|one| run(&wrong.program, one, SEEDS).is_ok())
+    });
+    assert_eq!(passing.iter().map(Solution::name).collect::<Vec<_>>(), [""; 0]);
 }
 
 /// A chapter that says that a wrong design passes is mistaken if a checkpoint catches it.

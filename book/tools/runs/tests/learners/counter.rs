@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
+use std::time::Duration;
 
-use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
+use book_runs::servers::named;
+use common::{Error, ErrorCode, Handler, Kv, Mutex, Node, Result};
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 
 use super::Table;
-use super::design::{Store, Twists, deliver, pause, twisted};
+use super::design::{RPC_TIMEOUT, Store, Twists, deliver, pause, twisted};
 use Twist::*;
 
 pub fn add(table: &mut Table) {
@@ -19,6 +21,7 @@ pub fn add(table: &mut Table) {
     table.right("a key for each node, written under a lock", node(&[OwnKey]));
     table.right("adds what it has collected, every 200 ms", node(&[Flushes]));
     table.right("gossips each node's count", node(&[Gossips]));
+    table.right("the exercise on CRDTs", named("gossip-counter"));
     table.wrong("reads, adds and writes", node(&[OneKey, Writes]));
     table.wrong("gives up after three conflicts", node(&[OneKey, ThreeTries]));
     table.wrong("plain reads", node(&[OneKey, PlainReads]));
@@ -31,7 +34,12 @@ pub fn add(table: &mut Table) {
     table.wrong("gossips the sum, and the higher one wins", node(&[Gossips, OneCount]));
     table
         .wrong("sends its count until acknowledged; the last to arrive wins", node(&[SendsCounts]));
-    table.unseen("adds again after any error", node(&[OneKey, RetriesAll]));
+    table.missing("adds again after any error", retries_after_any_error());
+    table.missing("adds what it has collected again after a timeout", node(&[Flushes, RetriesAll]));
+}
+
+pub fn retries_after_any_error() -> Program {
+    twisted::<Counter, Twist>(&[OneKey, RetriesAll])
 }
 
 /// A counter whose reads start with a write that another node may have made before.
@@ -188,8 +196,23 @@ impl Counter {
         loop {
             pause(200).await;
             let count = self.count(0);
-            if count > flushed && self.store.add("sum", count - flushed).await.is_ok() {
+            if count > flushed && self.add_to_sum(count - flushed).await.is_ok() {
                 flushed = if self.twists.has(ZeroesLate) { self.count(0) } else { count };
+            }
+        }
+    }
+
+    /// The clients already have their acknowledgements, so an unknown outcome can't be passed on to them. The node must
+    /// wait for the reply instead.
+    async fn add_to_sum(&self, delta: u64) -> Result<()> {
+        let timeout =
+            if self.twists.has(RetriesAll) { RPC_TIMEOUT } else { Duration::from_secs(3_600) };
+        let kv = Kv::new(self.node.clone(), "seq-kv", timeout);
+        loop {
+            let sum: u64 = kv.read("sum").await?.unwrap_or(0);
+            match kv.cas_or_create("sum", sum, sum + delta).await {
+                Err(error) if error.code == ErrorCode::PreconditionFailed => {}
+                result => return result,
             }
         }
     }

@@ -2,8 +2,11 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::UNIX_EPOCH;
 
+use book_runs::servers::named;
 use common::{Handler, Node, Result};
+use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
@@ -31,8 +34,22 @@ pub fn add(table: &mut Table) {
     table.right("64 random bits", ids(&[Random64]));
     table.right("counts its starts on the disk", ids(&[Starts]));
     table.right("a count for each node in lin-kv", ids(&[Stored]));
+    table.right("reserves blocks of a thousand on the disk", ids(&[ReservedBlocks]));
+    table.right("the clock, but never before its last saved timestamp", ids(&[SavedClock]));
+    table.right("the exercise on random bits", named("random-ids"));
+    table.right("the exercise on restarts", named("restarted-ids"));
     table.wrong("counts in strides of the cluster's size", ids(&[Stride]));
+    table.missing("a block of a thousand for each start", with_fixed_blocks());
+    table.missing("IDs from the clock", named("snowflake-ids"));
+    table.missing("the time of its start, and a count", ids(&[StartTime]));
+    table.missing("the clock, but never before its last timestamp", ids(&[UnsavedClock]));
 }
+
+pub fn with_fixed_blocks() -> Program {
+    twisted::<Ids, Scheme>(&[FixedBlocks])
+}
+
+const BLOCK: u64 = 1_000;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Scheme {
@@ -41,6 +58,11 @@ enum Scheme {
     Snowflake,
     Starts,
     Stored,
+    ReservedBlocks,
+    SavedClock,
+    FixedBlocks,
+    StartTime,
+    UnsavedClock,
     Count,
     Millis,
     StrideOfPeers,
@@ -64,7 +86,14 @@ struct Ids {
     scheme: Scheme,
     count: AtomicU64,
     start: Instant,
+    /// One more than the number that was on the disk at the start.
     starts: u64,
+    start_millis: u64,
+    last_timestamp: AtomicU64,
+}
+
+fn wall_clock_millis() -> u64 {
+    UNIX_EPOCH.elapsed().unwrap().as_millis() as u64
 }
 
 impl Handler for Ids {
@@ -74,10 +103,18 @@ impl Handler for Ids {
     fn init(node: Node) -> Self {
         let scheme = Twists::of_this_node().first();
         let starts = node.disk().load().unwrap().unwrap_or(0) + 1;
-        if scheme == Starts {
+        if matches!(scheme, Starts | FixedBlocks) {
             node.disk().save(&starts).unwrap();
         }
-        Ids { node, scheme, starts, count: AtomicU64::new(0), start: Instant::now() }
+        Ids {
+            node,
+            scheme,
+            starts,
+            count: AtomicU64::new(0),
+            start: Instant::now(),
+            start_millis: wall_clock_millis(),
+            last_timestamp: AtomicU64::new(starts),
+        }
     }
 
     async fn handle(&self, request: Body) -> Result<Body> {
@@ -94,6 +131,23 @@ impl Handler for Ids {
             Starts => (self.starts << 40) + (own << 30) + count,
             Stored => {
                 (own << 30) + Store(self.node.clone(), "lin-kv").add(self.node.id(), 1).await?
+            }
+            FixedBlocks => (own << 40) + self.starts * BLOCK + count,
+            ReservedBlocks => {
+                let block = self.starts + count / BLOCK;
+                if count.is_multiple_of(BLOCK) {
+                    self.node.disk().save_or_exit(&block);
+                }
+                (own << 40) + block * BLOCK + count % BLOCK
+            }
+            StartTime => (self.start_millis << 22) + (own << 20) + count,
+            SavedClock | UnsavedClock => {
+                let timestamp = wall_clock_millis().max(self.last_timestamp.load(Relaxed) + 1);
+                self.last_timestamp.store(timestamp, Relaxed);
+                if self.scheme == SavedClock {
+                    self.node.disk().save_or_exit(&timestamp);
+                }
+                (timestamp << 10) + own
             }
             Sum => own + count,
             Blocks => own * 100_000 + count,

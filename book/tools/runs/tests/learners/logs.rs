@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use book_runs::mutations;
+use book_runs::servers::named;
 use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
@@ -35,6 +37,7 @@ pub fn add(table: &mut Table) {
     table.right("a list in lin-kv, by compare-and-set", node(&[Lists]));
     table.right("a count and a cell for each message; a poll stops at a gap", node(&[Cells]));
     table.right("n0 has all logs", node(&[Leaders, OneLeader]));
+    table.right("the exercise on skipping the read", named("remembering-log"));
     table.wrong("each node has logs of its own", node(&[Memory]));
     table.wrong("commits stay on one node", node(&[Lists, CommitsStay]));
     table.wrong("reads and writes the list, under a lock on each node", node(&[Lists, Locks]));
@@ -45,12 +48,14 @@ pub fn add(table: &mut Table) {
         node(&[Cells, JumpsGaps, WritesBehind]),
     );
     table.wrong("remembers gaps as empty", node(&[Cells, RemembersGaps]));
+    table.missing("retries after any error", mutations::named("log-retries-all"));
     table.unseen("seq-kv for lin-kv", node(&[Lists, Sequential]));
 
     table.challenge("kafka-5c");
     table.right("a leader for each key", node(&[Leaders]));
     table.right("leaders send copies; a poll stops at a gap", node(&[Leaders, Copies]));
     table.right("n0 has all logs, and answers after 3 ms", node(&[Leaders, OneLeader, Slow]));
+    table.right("the exercise on follower reads", named("copied-log"));
     table.wrong("commits stay on one node", node(&[Leaders, CommitsStay]));
     table
         .wrong("leaders send copies; a poll jumps over a gap", node(&[Leaders, Copies, JumpsGaps]));
@@ -59,6 +64,11 @@ pub fn add(table: &mut Table) {
     table.wrong("leaders write their lists to lin-kv behind", node(&[Leaders, WritesBehind]));
     table.wrong("each node has a block of offsets", node(&[Leaders, Copies, JumpsGaps, Blocks]));
     table.large("a list in lin-kv, as in 5b", node(&[Lists]));
+    table.missing("forwards a send again after a timeout", forwards_again());
+}
+
+pub fn forwards_again() -> Program {
+    twisted::<Logs, Twist>(&[Leaders, ForwardsAgain])
 }
 
 pub fn gives_up_after_ten_conflicts() -> Program {
@@ -79,6 +89,7 @@ enum Twist {
     Locks,
     /// How often a node tries its compare-and-set.
     Attempts(usize),
+    ForwardsAgain,
     WritesBehind,
     Sequential,
     Copies,
@@ -199,7 +210,11 @@ impl Logs {
     }
 
     async fn ask(&self, leader: &str, request: Request) -> Result<Response> {
-        self.node.rpc(leader, &request, RPC_TIMEOUT).await
+        let reply = self.node.rpc(leader, &request, RPC_TIMEOUT).await;
+        if reply.is_err() && self.twists.has(ForwardsAgain) {
+            return self.node.rpc(leader, &request, RPC_TIMEOUT).await;
+        }
+        reply
     }
 
     async fn write(&self, key: String, value: serde_json::Value) -> Result<()> {

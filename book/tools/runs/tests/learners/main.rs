@@ -31,6 +31,7 @@ mod shard_raft;
 mod shards;
 mod shrinking;
 mod shrunk_checkpoints;
+mod single_runs;
 mod store;
 mod transactions;
 mod wal;
@@ -79,6 +80,8 @@ enum Is {
     Wrong,
     /// Wrong in a way that only a large run shows: it misses a target, or runs out of something.
     Large,
+    /// Wrong in a way that a sweep may miss, but a checkpoint shows.
+    MissingCheckpoint,
     /// Wrong in a way that no run shows. A rule test catches it, or the chapter warns of it.
     Unseen,
 }
@@ -105,6 +108,10 @@ impl Table {
 
     fn large(&mut self, does: &'static str, program: Program) {
         self.add(does, program, Is::Large);
+    }
+
+    fn missing(&mut self, does: &'static str, program: Program) {
+        self.add(does, program, Is::MissingCheckpoint);
     }
 
     fn unseen(&mut self, does: &'static str, program: Program) {
@@ -218,21 +225,6 @@ fn wrong_solutions_are_found_and_their_smallest_runs_are_small() {
 fn bugs_that_need_a_large_run_are_found() {
     for wrong in solutions(&[Is::Large]) {
         assert!(wrong.is_found(WATCHED), "{}", wrong.name());
-    }
-}
-
-#[test]
-fn the_flags_that_chapters_suggest_find_bugs_that_the_challenges_miss() {
-    for wrong in solutions(&[Is::Unseen]) {
-        let more = match wrong.challenge {
-            "counter" => "--loss 0.01 --availability 0",
-            _ => continue,
-        };
-        let options = wrong.options_with(more);
-        let is_found = WATCHED
-            .into_iter()
-            .any(|seed| judge_seed(&wrong.program, &options, seed).counts_against());
-        assert!(is_found, "{}", wrong.name());
     }
 }
 

@@ -31,6 +31,9 @@ pub fn add(table: &mut Table) {
         table.large("copies every append to all nodes", node(&[CopiesEverything]));
         table.wrong("keeps the lists in lin-kv", node(&[UsesLinKv]));
     }
+    table.challenge("shard-routing");
+    table.right("announces moves, with their numbers", node(&[Announces]));
+    table.missing("announces moves without numbers", node(&[Announces, TrustsAnnouncements]));
     table.challenge("shard-handover");
     table.wrong("the previous stage", named("shard-routing"));
     table.wrong("gives up after thirty offers", node(&[GivesUp]));
@@ -44,10 +47,14 @@ pub fn add(table: &mut Table) {
     table.wrong("detects duplicates by their value", node(&[ComparesValues]));
 }
 
-/// The servers at the first two checkpoints of `shard-routing`.
-pub fn partial_servers() -> [Program; 2] {
+/// The servers at the first three checkpoints of `shard-routing`.
+pub fn partial_servers() -> [Program; 3] {
     let node = twisted::<Puller, Twist>;
-    [node(&[NeverRedirects, IgnoresMoves]), node(&[IgnoresMoves])]
+    [
+        node(&[NeverRedirects, IgnoresMoves]),
+        node(&[IgnoresMoves]),
+        node(&[Announces, TrustsAnnouncements]),
+    ]
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -64,6 +71,10 @@ enum Twist {
     SavesTwice,
     RejectsDuplicates,
     AwaitsPull,
+    /// A new owner tells the nodes that had no part in the move.
+    Announces,
+    /// An announcement replaces a node's hint, even if that is newer.
+    TrustsAnnouncements,
 }
 
 struct Puller {
@@ -91,6 +102,7 @@ enum Request {
     Move { shard: usize, to: String },
     Offer { shard: usize, epoch: u64 },
     Pull { shard: usize },
+    Announce { shard: usize, epoch: u64 },
     Execute { request: Box<Request> },
     Copy { key: usize, value: u64 },
 }
@@ -131,6 +143,10 @@ impl Handler for Puller {
             Request::Offer { shard, epoch } => return self.pull(src, shard, epoch).await,
             Request::Pull { shard } => {
                 return Ok(Response::PullOk { shard: self.shards.lock()[shard].clone() });
+            }
+            Request::Announce { shard, epoch } => {
+                self.update_hint(src, shard, epoch);
+                return Ok(Response::Done);
             }
             Request::Execute { request } => return self.execute(*request),
             Request::Copy { .. } => return Ok(Response::Done),
@@ -223,6 +239,15 @@ impl Puller {
         });
     }
 
+    fn update_hint(&self, owner: &str, index: usize, epoch: u64) {
+        let shard = &mut self.shards.lock()[index];
+        let is_trusted = self.twists.has(TrustsAnnouncements) && shard.owner != self.node.id();
+        if epoch > shard.epoch || is_trusted {
+            shard.owner = owner.to_owned();
+            shard.epoch = epoch.max(shard.epoch);
+        }
+    }
+
     async fn pull(&self, from: &str, index: usize, epoch: u64) -> Result<Response> {
         if self.shards.lock()[index].epoch < epoch {
             let pulled = self.node.rpc(from, &Request::Pull { shard: index }, RPC_TIMEOUT).await?;
@@ -235,6 +260,11 @@ impl Puller {
                     false => shards[index] = shard,
                 }
                 self.node.disk().save(&*shards)?;
+                if self.twists.has(Announces) {
+                    for peer in self.node.peers().iter().filter(|peer| *peer != from) {
+                        self.node.send(peer, &Request::Announce { shard: index, epoch });
+                    }
+                }
             }
         }
         Ok(Response::Done)

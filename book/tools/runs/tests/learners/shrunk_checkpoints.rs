@@ -29,7 +29,7 @@ fn wrong_servers(challenge: &str) -> Vec<Named> {
         .map(|(number, server)| (format!("unfinished server {number}"), server));
     let designs = [solutions, races::servers, electives::servers, commit::servers]
         .into_iter()
-        .flat_map(|servers| servers(&[Is::Wrong, Is::Large]))
+        .flat_map(|servers| servers(&[Is::Wrong, Is::Large, Is::MissingCheckpoint]))
         .chain(consensus::bugs())
         .filter(|design| design.challenge == challenge)
         .map(|design| (design.does.to_owned(), design.program));

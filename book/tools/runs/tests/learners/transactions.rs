@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use book_runs::servers::named;
 use common::{Handler, Mutex, Node, Result};
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
@@ -46,6 +47,7 @@ pub fn add(table: &mut Table) {
         "prefers the stored value to its own write",
         node(&[RETRIES, Buffers, PrefersStored]),
     );
+    table.missing("timestamps from the wall clock", named("wall-clock-txn"));
 
     table.challenge("txn-6c");
     table.right("retries each transaction", node(&[RETRIES]));

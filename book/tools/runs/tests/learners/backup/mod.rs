@@ -2,6 +2,7 @@
 
 mod chain;
 
+use book_runs::mutations;
 use book_runs::servers::named;
 use runner::cluster::tasks::Program;
 use workbench::Stage;
@@ -29,6 +30,9 @@ enum Bug {
     ServesAlone,
     CopiesOnlyTheView,
     RejoinsWithoutPendingView,
+    BackupsReadLocally,
+    /// Not a bug: n2 has a shorter failover timeout than n1.
+    LastNodeTakesOver,
 }
 
 fn with(bugs: &'static [Bug]) -> Program {
@@ -39,10 +43,17 @@ pub fn add(table: &mut Table) {
     table.challenge("backup-async");
     table.right("starts with an election", named("raft-replication"));
     table.wrong("keeps the lists in lin-kv", named("one-key"));
+    table.missing("a backup answers reads", mutations::named("backup-stale-reads"));
 
     table.challenge("backup-sync");
     table.wrong("keeps the lists in lin-kv", named("one-key"));
     table.wrong("the previous stage", named("backup-async"));
+    table.right("the next stage, whose last node takes over", with(&[Bug::LastNodeTakesOver]));
+    let [first, second] = partial_sync_servers();
+    table.missing("waits for any one backup", first);
+    table.missing("waits for any one backup, and the last node takes over", second);
+    table.missing("the primary reads without its backups", with(&[Bug::ReadsLocally]));
+    table.missing("a backup answers reads", with(&[Bug::BackupsReadLocally]));
 
     table.challenge("backup-views");
     table.right("chain replication", Program::of::<chain::Server>());
@@ -55,6 +66,14 @@ pub fn add(table: &mut Table) {
 /// The servers that reach only the first, and only the first two checkpoints of `backup-async`.
 pub fn partial_async_servers() -> [Program; 2] {
     [with(&[Bug::NeverFailsOver]), with(&[Bug::CopiesOnlyTheView])]
+}
+
+/// The same for `backup-sync`.
+pub fn partial_sync_servers() -> [Program; 2] {
+    [
+        with(&[Bug::CountsAnyAcknowledgement]),
+        with(&[Bug::CountsAnyAcknowledgement, Bug::LastNodeTakesOver]),
+    ]
 }
 
 /// The same for `backup-views`.

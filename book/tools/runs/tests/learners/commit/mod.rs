@@ -104,7 +104,7 @@ fn add_percolator(table: &mut Table) {
     table.wrong("reuses a timestamp for reads", with(&[Snapshots, ReusesTimestampForReads]));
     table.wrong("rolls forward at a new timestamp", with(&[Snapshots, RollsForwardAtNewTimestamp]));
     table.wrong("no rollback marker", primary(&[PrewritesConcurrently, NoRollbackMarker]));
-    table.unseen("no rollback marker, one prewrite at a time", primary(&[NoRollbackMarker]));
+    table.missing("no rollback marker, one prewrite at a time", without_rollback_marker());
     table.wrong("wall clocks instead of the oracle", with(&[Snapshots, WallClock]));
 }
 
@@ -112,6 +112,10 @@ fn add_percolator(table: &mut Table) {
 pub fn partial_servers() -> [Program; 2] {
     let with = twisted::<locks::Server, Twist>;
     [with(&[DecisionLog, CommitsKeyByKey, NoRecovery]), with(&[DecisionLog, NoRecovery])]
+}
+
+pub fn without_rollback_marker() -> Program {
+    twisted::<primary::Server, Primary>(&[NoRollbackMarker])
 }
 
 /// A server for `percolator` whose bug needs a key with several versions.
