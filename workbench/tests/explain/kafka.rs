@@ -74,6 +74,21 @@ fn a_consumer_skips_a_listed_offset_0_only_if_it_was_committed() {
 }
 
 #[test]
+fn a_committed_offset_is_checked_even_if_no_consumer_takes_over() {
+    let scenario = r#"
+        workload = "kafka"
+        node-count = 1
+        committed-offsets = true
+        steps = [
+          { at = 1, node = "n0", op = "assign", value = ["a"] },
+          { at = 2, node = "n0", op = "send", value = [["send", "a", 7]] },
+          { at = 3, node = "n0", op = "send", value = [["send", "a", 8]] },
+          { at = 4, node = "n0", op = "poll" },
+        ]"#;
+    assert_contains(&explanation::<Log<CORRECT>>(scenario), "committed offset of key a");
+}
+
+#[test]
 fn a_failed_poll_is_shown_with_the_message_that_failed() {
     let text = explanation::<Log<LATE_AT_THE_END>>(TWO_CONSUMERS);
     assert_contains(&text, r#"poll {"a":1} was sent at 5.000 s"#);
@@ -95,7 +110,7 @@ fn a_story_shows_each_request_of_a_consumer_with_its_own_reply() {
         r#"commit_offsets {"a":0} at n0: ok"#,
     ];
     assert_eq!(requests(run_scenario::<Log<CORRECT>>(TWO_CONSUMERS)), expected);
-    expected[3] = r#"commit_offsets {"a":0} at n0: error 14: no, so not applied"#;
+    expected[3] = r#"commit_offsets {"a":0} at n0: error 14: no (definite)"#;
     assert_eq!(requests(run_scenario::<Log<REJECTS_COMMITS>>(TWO_CONSUMERS)), expected);
 }
 
