@@ -29,7 +29,6 @@ fn add_registers(table: &mut Table) {
     table.right("CASPaxos, retries", registers(&[Paxos, Retries, LastReplyWins]));
     table.right("CASPaxos, proposals take turns", registers(&[Paxos, TakesTurns]));
     table.right("CASPaxos, one-way messages", registers(&[Paxos, OneWayMessages]));
-    table.wrong("counts late promises", registers(&[Paxos, OneWayMessages, CountsLateReplies]));
     table.wrong("promises not saved", registers(&[Paxos, PromisesNotSaved]));
     table.wrong("promises not saved, retries", registers(&[Paxos, PromisesNotSaved, Retries]));
     table.wrong("reuses ballots", registers(&[Paxos, ReusesBallots]));

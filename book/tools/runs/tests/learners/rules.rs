@@ -11,7 +11,7 @@ use common::{Handler, Node, Result};
 use super::design::{pause, twisted_subject};
 use super::raft::Twist::{self, *};
 use super::registers::Twist::{
-    LastReplyWins, OneWayMessages, Paxos, PromisesNotSaved, Retries, TakesTurns,
+    CountsLateReplies, LastReplyWins, OneWayMessages, Paxos, PromisesNotSaved, Retries, TakesTurns,
 };
 use super::{electives, multi_paxos, raft, registers};
 
@@ -83,6 +83,7 @@ fn a_bug_breaks_the_rule_that_forbids_it() {
     let rules = [rules_of("paxos"), rules_of("raft-leadership")].concat();
     for (subject, name) in [
         (registers(&[Paxos, PromisesNotSaved]), "a_promise_holds_even_after_a_restart"),
+        (registers(&[Paxos, OneWayMessages, CountsLateReplies]), "a_late_promise_does_not_count"),
         (raft(&[NoHeartbeats]), "a_leader_keeps_sending_heartbeats"),
         (raft(&[Timers(1_500, 500)]), RARE_HEARTBEATS),
         (raft(&[VoteNotSaved]), RESTARTED_VOTER),
