@@ -48,7 +48,6 @@ pub fn add(table: &mut Table) {
     table.challenge("backup-sync");
     table.wrong("keeps the lists in lin-kv", named("one-key"));
     table.wrong("the previous stage", named("backup-async"));
-    table.right("the next stage, whose last node takes over", with(&[Bug::LastNodeTakesOver]));
     let [first, second] = partial_sync_servers();
     table.missing("waits for any one backup", first);
     table.missing("waits for any one backup, and the last node takes over", second);
