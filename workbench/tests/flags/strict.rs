@@ -328,7 +328,9 @@ fn the_final_polls_continue_while_a_log_is_delivering() {
 
 #[test]
 fn kills_that_test_no_restart_give_no_verdict() {
-    let flags = "-w lin-kv --node-count 1 --concurrency 2n --time-limit 5 --rate 30 --nemesis kill";
+    // Only with `--draw` does a seed keep faults that can't test a restart. The flags after it stay fixed.
+    let flags = "-w lin-kv --draw --node-count 1 --concurrency 2n --time-limit 5 --rate 30 \
+                 --nemesis kill --nemesis-interval 10";
     let options: Options = flags.parse().unwrap();
     let program = Program::of::<Store<CORRECT>>();
     let mut reasons = String::new();
@@ -347,13 +349,23 @@ fn kills_that_test_no_restart_give_no_verdict() {
 }
 
 #[test]
+fn a_single_run_gets_a_kill_that_can_test_a_restart() {
+    let flags = "-w echo --node-count 2 --time-limit 5 --rate 50 --concurrency 200n --nemesis kill";
+    let options: Options = flags.parse().unwrap();
+    for seed in 1..=10 {
+        let outcome = judge_seed(&Program::of::<echo::Server>(), &options, seed);
+        assert!(outcome.is_valid(), "seed {seed}: {}", outcome.reason());
+    }
+}
+
+#[test]
 fn a_sweep_with_kills_needs_one_run_that_tests_a_restart() {
     let program = Program::of::<echo::Server>();
     let outcome = |flags: &str, seed| {
-        let flags = format!("-w echo --node-count 1 --time-limit 5 --rate 50 {flags}");
+        let flags = format!("-w echo --draw --node-count 1 --time-limit 5 --rate 50 {flags}");
         judge_seed(&program, &flags.parse().unwrap(), seed)
     };
-    let mut outcomes = (1..=20).map(|seed| outcome("--nemesis kill", seed));
+    let mut outcomes = (1..=20).map(|seed| outcome("--nemesis kill --nemesis-interval 10", seed));
     let without_kill = outcomes.find(|outcome| outcome.kills == 0).expect("a seed without a kill");
 
     // A valid run without kills, such as a race, doesn't make up for the others.

@@ -4,7 +4,6 @@
 //! seed gets other kills and pauses. A run with `--draw` keeps its faults, because a sweep collects evidence from many runs.
 
 use std::collections::BTreeSet;
-use std::iter;
 use std::time::Duration;
 
 use rand::RngExt;
@@ -29,13 +28,18 @@ pub(super) fn nemesis(options: &Options, draw: &Draw, seed: u64) -> NodeNemesis 
         return options.node_nemesis(seed);
     }
 
+    let is_useful = |outages| can_be_judged(options, draw, fault_steps(outages, draw, seed));
+    if is_useful(options.node_nemesis(seed)) {
+        return options.node_nemesis(seed);
+    }
+
+    let delayed = |other| options.node_nemesis(other).beginning_at(options.end_of_calm());
     let mut rng = random::generator(seed, "other outages");
-    let others = iter::repeat_with(|| rng.random()).take(MAX_ATTEMPTS);
-    let useful = iter::once(seed).chain(others).find(|candidate| {
-        let steps = fault_steps(options.node_nemesis(*candidate), draw, seed);
-        can_be_judged(options, draw, steps)
-    });
-    options.node_nemesis(useful.unwrap_or(seed))
+    let mut others = (0..MAX_ATTEMPTS).map(|_| rng.random());
+    match others.find(|other| is_useful(delayed(*other))) {
+        Some(other) => delayed(other),
+        None => options.node_nemesis(seed),
+    }
 }
 
 /// The steps of `outages` and the partitions of `seed`, in time order.
