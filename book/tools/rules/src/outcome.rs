@@ -7,6 +7,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 pub enum Outcome {
     /// The test reached its situation, and the server followed the rule.
     Passed,
+    /// The test has shown that the server's design can't get into the rule's situation.
+    DoesNotApply,
     /// The server broke the rule. The text lists the steps, and says what went wrong.
     Broken(String),
     /// The server has a bug, but not the one that the test looks for: it panicked, ran away or fell silent, or claims

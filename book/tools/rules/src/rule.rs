@@ -66,7 +66,7 @@ impl Rule {
             }
             match self.test_with_seed(subject, seed) {
                 Outcome::NotTested(_) => {}
-                Outcome::Unlucky(_) if outcome == Outcome::Passed => {}
+                Outcome::Unlucky(_) | Outcome::DoesNotApply if outcome == Outcome::Passed => {}
                 better => outcome = better,
             }
         }
@@ -99,7 +99,10 @@ impl Rule {
             Outcome::OtherBug(story) => {
                 format!("A test has found a bug, but can't say which rule it breaks.\n\n{story}")
             }
-            Outcome::Passed | Outcome::NotTested(_) | Outcome::Unlucky(_) => return None,
+            Outcome::Passed
+            | Outcome::DoesNotApply
+            | Outcome::NotTested(_)
+            | Outcome::Unlucky(_) => return None,
         };
         let advice = match self.steps {
             Steps::Cluster(_) => {

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::reads::read;
 use crate::cluster::{Cluster, PATIENCE, TICK, contains, describe_slow_commit};
-use crate::outcome::{assume, require};
+use crate::outcome::{Outcome, assume, require, stop};
 use crate::rule::{Rule, rules};
 
 pub const RULES: &[Rule] = rules![
@@ -33,7 +33,7 @@ fn equal_transactions_are_both_executed(cluster: &mut Cluster) {
 }
 
 fn a_lost_transaction_is_retried(cluster: &mut Cluster) {
-    start_with_forwarding(cluster);
+    start_with_attempts(cluster);
     let request = cluster.submit_for("n1", "n0");
     cluster.lose("n1", "n0");
     let why = "The transaction doesn't succeed, although only its first attempt was lost.";
@@ -41,7 +41,7 @@ fn a_lost_transaction_is_retried(cluster: &mut Cluster) {
 }
 
 fn a_node_without_a_leader_backs_off_and_retries(cluster: &mut Cluster) {
-    start_with_forwarding(cluster);
+    start_with_attempts(cluster);
     cluster.restart("n1");
     let request = cluster.submit("n1", 1);
     cluster.replicate("n0", &["n1", "n2"]);
@@ -52,7 +52,7 @@ fn a_node_without_a_leader_backs_off_and_retries(cluster: &mut Cluster) {
 
 /// n0 commits a transaction, and restarts. It then rejects a duplicate of that transaction, and all of n1's retries.
 fn a_rejected_copy_gives_the_client_no_definite_error(cluster: &mut Cluster) {
-    start_with_forwarding(cluster);
+    start_with_attempts(cluster);
     let request = cluster.submit_for("n1", "n0");
     let duplicate: Vec<_> = cluster.link("n1", "n0").cloned().collect();
     cluster.note("n1's request to n0 is duplicated, and the copy is delayed.");
@@ -76,13 +76,28 @@ fn a_rejected_copy_gives_the_client_no_definite_error(cluster: &mut Cluster) {
     require(!cluster.is_rejected(request), why);
 }
 
+/// Like [`start_with_forwarding`], but a follower may also reject clients. It then makes no attempts of its own, so the
+/// rules about attempts don't apply.
+fn start_with_attempts(cluster: &mut Cluster) {
+    start(cluster, Outcome::DoesNotApply);
+}
+
 /// Starts three nodes, and checks that n1 forwards transactions to its leader, n0.
 pub fn start_with_forwarding(cluster: &mut Cluster) {
+    start(cluster, Outcome::NotTested(MUST_FORWARD.to_owned()));
+}
+
+const MUST_FORWARD: &str =
+    "n1 doesn't serve its client. Let a follower forward transactions to its leader.";
+
+fn start(cluster: &mut Cluster, if_rejected: Outcome) {
     cluster.start_with_leader(3);
     cluster.summarise("n1 forwards a transaction, which succeeds.", |cluster| {
         let request = cluster.submit("n1", 1);
-        let why = "n1 doesn't serve its client. Let a follower forward transactions to its leader.";
-        assume(cluster.succeeds_without_faults(request), why);
+        if cluster.is_rejected(request) && cluster.link("n1", "n0").next().is_none() {
+            stop(if_rejected);
+        }
+        assume(cluster.succeeds_without_faults(request), MUST_FORWARD);
         cluster.replicate("n0", &["n1", "n2"]);
     });
 }

@@ -23,10 +23,12 @@ const REJECTING_LEADER: &[Twist] = &[EmptyEntryPerTerm, RejectsBeforeOwnEntry];
 const WAITING_LEADER: &[Twist] = &[EmptyEntryPerTerm, WaitsForOwnEntry];
 
 /// Correct designs, each with the last challenge that it meets.
-const DESIGNS: [(&str, &[Twist]); 21] = [
+const DESIGNS: [(&str, &[Twist]); 23] = [
     ("raft-dedup", &[]),
     ("raft-dedup", &[Batches]),
     ("raft-dedup", &[StepsBackByOne]),
+    ("raft-dedup", &[NoForwarding]),
+    ("raft-dedup", &[EmptyEntryPerTerm, MaxBatch(usize::MAX), Batches]),
     ("raft-dedup", &[StepsBackByTerm, MaxBatch(64)]),
     ("raft-dedup", &[PreVote, EmptyEntryPerTerm]),
     ("raft-dedup", REJECTING_LEADER),
@@ -198,14 +200,13 @@ fn a_leader_may_wait_for_its_no_op_entry() {
 }
 
 #[test]
-fn a_test_that_cannot_reach_its_situation_does_not_pass() {
+fn a_rule_whose_situation_cannot_arise_is_not_counted_as_passed() {
     for (name, design) in [
         (FIGURE_8, &[EmptyEntryPerTerm, MaxBatch(usize::MAX), Batches, Figure8][..]),
         ("a_lost_transaction_is_retried", &[NoForwarding]),
         ("a_node_without_a_leader_backs_off_and_retries", &[NoForwarding]),
     ] {
-        let outcome = outcome(name, design);
-        assert!(matches!(outcome, Outcome::NotTested(_)), "{name}: {outcome:?}");
+        assert_eq!(outcome(name, design), Outcome::DoesNotApply, "{name}");
     }
 }
 
@@ -302,7 +303,7 @@ fn correct_designs_pass_every_rule_with_any_timeout() {
             let twists = [&[timers], design].concat();
             for rule in rules_of(challenge) {
                 match rule.test(&raft(&twists)) {
-                    Outcome::Passed => {}
+                    Outcome::Passed | Outcome::DoesNotApply => {}
                     Outcome::Broken(text)
                     | Outcome::OtherBug(text)
                     | Outcome::NotTested(text)
