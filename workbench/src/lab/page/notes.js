@@ -71,6 +71,6 @@ const notesOnVerdict = (run, latency) => {
   if (run.verdict.kind !== "invalid") return [];
   const beyond = run.faultsBeyond;
   if (beyond.length) return [`This goes beyond the stage's challenge, which has no ${beyond.join(" or ")}.`];
-  const isSlow = latency > 0 && run.replies.some((reply) => reply.has_failed);
+  const isSlow = latency > 0 && !run.panics?.length && run.replies.some((reply) => reply.has_failed);
   return isSlow ? [`A round trip takes ${2 * latency} ms here. If your timeouts are shorter, choose a lower latency.`] : [];
 };

@@ -59,3 +59,15 @@ fn the_par_of_a_lost_update_is_two_steps_and_names_the_overwrite() {
     let why = why(&run::<lossy_counter::Server>(&par));
     assert!(why.contains("overwriting the 1 that n0 had written"), "{why}");
 }
+
+#[test]
+fn a_log_is_polled_even_if_a_kill_hides_the_outcome_of_its_only_send() {
+    let send = ask(0.0, "n0", "send", json!([["send", "0", 1]]));
+    let [kill, start] =
+        ["kill", "start"].map(|verb| json!({"at": 0.002, "do": verb, "nodes": ["n0"]}));
+    let run = run::<stage_kafka_wal::Server>(&experiment("kafka-wal", &[send, kill, start]));
+    let is_final_poll =
+        |reply: &Json| reply["is_final"] == true && reply["asked"].to_string().contains("poll");
+    assert!(run["replies"].as_array().unwrap().iter().any(is_final_poll), "{}", run["replies"]);
+    assert_eq!(run["verdict"]["kind"], "valid");
+}

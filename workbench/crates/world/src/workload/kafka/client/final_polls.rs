@@ -18,6 +18,7 @@ use super::catch_up::CatchUp;
 use super::log_client::poll;
 use crate::compact::{CollectCompact, IndexMap};
 use crate::record::history::{Event, History, Kind};
+use crate::record::outages::outages;
 use crate::time::Time;
 use crate::workload::kafka::consumers::has_following_poll;
 use crate::workload::kafka::log_history::LogHistory;
@@ -124,6 +125,10 @@ impl FinalOperations for FinalPolls {
             for (key, offset) in operation.highest_offsets() {
                 highest[key] = highest[key].max(Some(offset.unwrap_or(-1)));
             }
+        }
+        // If outages have hidden the outcome of every send, only a poll can show what the logs hold.
+        if highest.iter().all(Option::is_none) && !outages(main_phase).is_empty() {
+            highest.fill(Some(-1));
         }
         let highest = history.keys.into_iter().zip(highest);
         self.highest = highest.filter_map(|(key, highest)| Some((key, highest?))).collect_compact();
