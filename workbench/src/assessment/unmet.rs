@@ -98,7 +98,7 @@ impl FirstFailure {
         if panic.is_empty() && outcome.has_finding(Finding::PANICS) {
             panic += "A node panicked, or raised an exception.\n";
         }
-        panic + &finding.unwrap_or_default()
+        panic + &outcome.rejection_line() + &finding.unwrap_or_default()
     }
 }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use world::checker::{Basis, Finding, KnownFinding, Verdict};
 use world::error::{Incident, WithheldReason};
 use world::network::partition::PartitionShape;
-use world::text::{counted, escape_control};
+use world::text::{counted, escape_control, wrap};
 use world::time::Time;
 
 use super::labels::{Label, RunMark, SeedFailure};
@@ -46,6 +46,9 @@ pub struct SeedOutcome {
     /// The places in their source where simulated nodes have panicked.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub panicked_at: Vec<String>,
+    /// The first line in which a simulated node has logged that serde rejected a reply or a value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_rejection: Option<String>,
     /// How many operations were invoked.
     pub operations: usize,
     /// How many operations succeeded.
@@ -229,6 +232,14 @@ impl SeedOutcome {
             ended += &format!(": {}", self.reason());
         }
         format!("Seed {} {}.", self.seed, ended.trim_end_matches('.'))
+    }
+
+    /// A line that quotes the first rejection, if there was one. It often names the mistake, and is known long before a
+    /// large run has been repeated for its explanation.
+    pub(crate) fn rejection_line(&self) -> String {
+        let quote =
+            |line: &String| wrap("", "  ", &format!("A node logged: {}", escape_control(line)));
+        self.first_rejection.as_ref().map(quote).unwrap_or_default()
     }
 
     /// Why the run is not valid, in a few words. Empty for a valid run.

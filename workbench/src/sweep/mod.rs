@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use common::{Mutex, catch_panic};
 use runner::cluster::tasks::Program;
-use runner::system::{LoggedProblem, logged_problems};
+use runner::system::{LoggedProblem, first_rejection, logged_problems};
 use runner::virtual_time::{SimulatedRun, simulate};
 use tokio::time::Instant;
 use world::checker::targets::HOT_KEY;
@@ -26,6 +26,7 @@ use world::record::judgement::Judgement;
 use world::record::outages::{Outage, OutageKind, outages};
 use world::record::partitions::PartitionSpan;
 use world::record::recording::Recording;
+use world::text::truncate;
 use world::time::Time;
 use world::workload::Results;
 use world::workload::set::{Outcome, ValuesResults};
@@ -40,6 +41,8 @@ use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::run::check;
 use crate::shrink::FailureKind;
 use crate::simulation::outcome::{Isolation, outcome};
+
+const MAX_REJECTION_CHARS: usize = 300;
 
 impl SeedOutcome {
     /// Adds the findings that only the nodes' logs show.
@@ -104,6 +107,7 @@ impl SeedOutcome {
             missed: missed.map(Target::in_words).collect(),
             findings,
             panicked_at: vec![],
+            first_rejection: None,
             operations: results.net.operations,
             ok: results.stats.total.ok,
             values: recording.propagation.values(),
@@ -235,7 +239,10 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
             let logged = logged_problems();
             let checked = ended.map(|()| check(&recording, &drawn));
             let line = SeedOutcome::new(seed, &drawn, &recording, &checked).with_logged(&logged);
-            (SeedOutcome { panicked_at: panic_locations(logged), slept, ..line }, checked)
+            let panicked_at = panic_locations(logged);
+            let first_rejection =
+                first_rejection().map(|line| truncate(&line, MAX_REJECTION_CHARS));
+            (SeedOutcome { panicked_at, first_rejection, slept, ..line }, checked)
         };
         let (line, checked) =
             simulate(program.clone(), settings, plan, seed, Journal::counting(), None, judge)?;

@@ -138,8 +138,10 @@ fn a_lost_value_is_explained_with_a_link_to_its_moment() {
     final_read(&mut stored, "n1", 2000, &[0, 1, 2, 4, 5, 6]);
     let page = page(&stored);
     assert_eq!(text(&page, "h1"), "✗ Invalid Value 3 was lost");
-    assert!(text(&page, ".points").contains("1 of 7 values was lost"));
-    assert_eq!(text(&page, ".points"), "Final reads are incomplete: n1 is missing 1 value");
+    assert_eq!(
+        text(&page, ".points"),
+        "1 of 7 values was lost Final reads are incomplete: n1 is missing 1 value"
+    );
     assert_eq!(text(&page, "#why h3"), "Why value 3 was lost");
     let words = text(&page, "#why ul");
     assert!(words.contains("dropped at 0.420 s by the partition n0 | n1; never sent"), "{words}");

@@ -16,6 +16,7 @@ pub enum LoggedProblem {
 
 thread_local! {
     pub(super) static LOGGED: RefCell<BTreeSet<LoggedProblem>> = const { RefCell::new(BTreeSet::new()) };
+    pub(super) static FIRST_REJECTION: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
 pub(crate) fn note_problem(problem: LoggedProblem) {
@@ -25,4 +26,14 @@ pub(crate) fn note_problem(problem: LoggedProblem) {
 /// The problems that the nodes of the simulation on this thread have logged.
 pub fn logged_problems() -> BTreeSet<LoggedProblem> {
     LOGGED.with_borrow(BTreeSet::clone)
+}
+
+/// Keeps the first `line` about a reply or a value that serde has rejected.
+pub(crate) fn note_rejection(line: &str) {
+    FIRST_REJECTION.with_borrow_mut(|first| _ = first.get_or_insert_with(|| line.to_owned()));
+}
+
+/// The first line in which a node of the simulation on this thread has logged that serde rejected something.
+pub fn first_rejection() -> Option<String> {
+    FIRST_REJECTION.with_borrow(Option::clone)
 }

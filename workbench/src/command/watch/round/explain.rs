@@ -113,7 +113,7 @@ impl<O: Observer> Round<'_, O> {
             Some(build) => format!("{} {build}", failing.headline()),
             None => failing.headline(),
         };
-        let mut details = self.assessor().notes(failing);
+        let mut details = failing.run.rejection_line() + &self.assessor().notes(failing);
         details += &format!("To reproduce it: {}\n", self.assessor().reproduce_run(failing));
         let mut text = "The run will appear here.".to_owned();
 

@@ -84,7 +84,8 @@ impl<O: Observer> ProgressListener for StageProgress<'_, O> {
     }
 
     fn target_is_missed(&self, first: &FirstFailure) {
-        self.round.observer.judged(RoundKind::Tested(first.run.outcome), &first.headline(), "");
+        let kind = RoundKind::Tested(first.run.outcome);
+        self.round.observer.judged(kind, &first.headline(), &first.run.rejection_line());
     }
 
     async fn first_seed_is_valid(&self) -> Result<(), Error> {
