@@ -4,10 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::check::analysis::analyse;
+use super::check::analysis::analyse_with;
 use super::check::durability::vanished_writes;
 use super::check::evidence::Evidence;
 use super::check::judgement::{judge, order};
+use super::check::rules::Rules;
 use super::check::schedule::Isolation;
 use super::check::strict::{OrderDecision, StrictAnalysis, Violations};
 use super::check::transaction::{StepId, Transactions};
@@ -16,6 +17,7 @@ use super::explain::unexplained::UnexplainedReads;
 use super::model::Model::{self, *};
 use super::objects::Objects;
 use crate::checker::Verdict::{Invalid, Unknown, Valid};
+use crate::record::history::History;
 use crate::text::{counted, joined};
 use crate::workload::explanation::{Paragraph, Reason, one_of_each_first};
 use crate::workload::imported::{Conclusion, Effort, ImportedHistory};
@@ -39,11 +41,7 @@ pub fn check_imported(
 ) -> Conclusion {
     let has_lists = workload == WorkloadKind::TxnListAppend;
     let objects = if has_lists { Objects::Lists } else { Objects::Registers };
-    let check = |model, effort| {
-        let transactions = Transactions::of(&imported.history, has_lists);
-        let strict = StrictAnalysis::new(transactions, objects, model);
-        ImportedCheck { imported, strict, effort }
-    };
+    let mut analyses = Analyses { history: &imported.history, objects, latest: None };
     let models = options.consistency_models();
     let mut all =
         Conclusion { verdict: Valid, paragraphs: vec![], unexplained: 0, sentences: vec![] };
@@ -51,7 +49,8 @@ pub fn check_imported(
     let mut warning = None;
     for &model in &models {
         let explanations = effort.explanations.saturating_sub(all.paragraphs.len());
-        let check = check(model, Effort { explanations, ..effort });
+        let effort = Effort { explanations, ..effort };
+        let check = ImportedCheck { imported, strict: analyses.for_model(model), effort };
         let conclusion = check.conclusion();
         if conclusion.verdict == Valid {
             warning = warning.or_else(|| check.durability_warning());
@@ -64,15 +63,19 @@ pub fn check_imported(
     }
     all.sentences.extend(warning);
     let holds = |(model, _): &(Model, &str)| {
-        !violated.iter().any(|violated| model.implies(*violated))
-            && check(*model, Effort { explanations: 0, ..effort }).conclusion().verdict == Valid
+        if violated.iter().any(|violated| model.implies(*violated)) {
+            return false;
+        }
+        let effort = Effort { explanations: 0, ..effort };
+        let check = ImportedCheck { imported, strict: analyses.for_model(*model), effort };
+        check.conclusion().verdict == Valid
     };
     if violated == models
         && let Some((model, remark)) = ALTERNATIVES.into_iter().find(holds)
     {
         all.sentences.push(format!("The history does satisfy {}{remark}", model.name()));
     }
-    if all.verdict == Invalid && maelstrom_accepts(imported, objects, &models) {
+    if all.verdict == Invalid && analyses.maelstrom_accepts(&models) {
         let advice = if is_strict {
             "For its verdict, pass --strict=false"
         } else {
@@ -84,21 +87,43 @@ pub fn check_imported(
     all
 }
 
-fn maelstrom_accepts(imported: &ImportedHistory, objects: Objects, models: &[Model]) -> bool {
-    let analysis = analyse(&imported.history, objects, order(models));
-    judge(&analysis, objects, models, false).verdict == Valid
+/// Analyses a history for one model after another. Each analysis reuses what it can of the previous one.
+struct Analyses<'a> {
+    history: &'a History,
+    objects: Objects,
+    latest: Option<StrictAnalysis>,
+}
+
+impl Analyses<'_> {
+    fn for_model(&mut self, model: Model) -> &StrictAnalysis {
+        let reused = self.latest.take().and_then(|latest| latest.for_model(model));
+        let fresh = || StrictAnalysis::new(self.parse(), self.objects, model);
+        self.latest.insert(reused.unwrap_or_else(fresh))
+    }
+
+    fn maelstrom_accepts(mut self, models: &[Model]) -> bool {
+        let reused = self.latest.take().and_then(StrictAnalysis::into_transactions);
+        let transactions = reused.unwrap_or_else(|| self.parse());
+        let (analysis, _) =
+            analyse_with(Rules::Maelstrom, transactions, self.objects, order(models));
+        judge(&analysis, self.objects, models, false).verdict == Valid
+    }
+
+    fn parse(&self) -> Transactions {
+        Transactions::of(self.history, self.objects == Objects::Lists)
+    }
 }
 
 /// The check of one model.
 struct ImportedCheck<'a> {
     imported: &'a ImportedHistory,
-    strict: StrictAnalysis,
+    strict: &'a StrictAnalysis,
     effort: Effort,
 }
 
 impl ImportedCheck<'_> {
     fn conclusion(&self) -> Conclusion {
-        let StrictAnalysis { analysis, model, .. } = &self.strict;
+        let StrictAnalysis { analysis, model, .. } = self.strict;
         let name = model.name();
         let observed = self.strict.observed();
         if !observed.is_empty() {
@@ -121,7 +146,7 @@ impl ImportedCheck<'_> {
     }
 
     fn with_ordered_writes(&self) -> Conclusion {
-        let StrictAnalysis { analysis, model, .. } = &self.strict;
+        let StrictAnalysis { analysis, model, .. } = self.strict;
         let name = model.name();
         let max_steps = self.effort.step_limit(analysis.transactions.all.len());
         match self.strict.order_writes(max_steps) {
@@ -185,7 +210,7 @@ impl ImportedCheck<'_> {
 
     /// Warns of acknowledged writes that have disappeared without violating the model.
     fn durability_warning(&self) -> Option<String> {
-        let StrictAnalysis { analysis, objects, model, .. } = &self.strict;
+        let StrictAnalysis { analysis, objects, model, .. } = self.strict;
         let vanished = vanished_writes(&analysis.transactions, *objects);
         let example = vanished.iter().find(|write| write.is_lost).or(vanished.first())?;
         let explainer = self.explainer();

@@ -96,6 +96,12 @@ impl Dependencies<'_> {
         }
     }
 
+    /// Whether this is one of the anomalies that [`Self::check`] adds.
+    pub fn reports(anomaly: Anomaly) -> bool {
+        use Anomaly::{Cycle, CycleExists, EmptyGraph, SearchLimit};
+        matches!(anomaly, Cycle(..) | CycleExists(..) | EmptyGraph | SearchLimit)
+    }
+
     fn links(&self, cycle: &[usize], wanted: CycleName) -> Vec<Dependency> {
         let next = cycle.iter().cycle().skip(1);
         cycle

@@ -41,7 +41,7 @@ mod precedence;
 pub mod reads;
 mod registers;
 pub mod replication;
-mod rules;
+pub mod rules;
 pub mod schedule;
 mod search;
 pub mod strict;

@@ -43,7 +43,7 @@ pub enum OrderDecision {
 
 impl StrictAnalysis {
     pub fn new(mut transactions: Transactions, objects: Objects, model: Model) -> StrictAnalysis {
-        if !model.implies(Model::ReadCommitted) {
+        if allows_dirty_reads(model) {
             // If dirty reads are allowed, a read doesn't prove that its writer committed.
             for unknown in transactions.all.iter_mut().filter(|one| one.kind == Kind::Info) {
                 unknown.kind = Kind::Fail;
@@ -66,6 +66,28 @@ impl StrictAnalysis {
         }
         anomalies.retain(|_, cases| !cases.is_empty());
         StrictAnalysis { analysis, objects, model, versions }
+    }
+
+    /// The analysis for another model. Only the search for cycles is repeated, and only if the order of transactions
+    /// differs. Returns `None` if the two models disagree about which transactions have committed.
+    pub fn for_model(mut self, model: Model) -> Option<StrictAnalysis> {
+        if allows_dirty_reads(model) != allows_dirty_reads(self.model) {
+            return None;
+        }
+        let has_other_graph = order(&[model]) != order(&[self.model]);
+        self.model = model;
+        if has_other_graph && self.analysis.contradiction.is_none() {
+            let mut anomalies = std::mem::take(&mut self.analysis.anomalies);
+            anomalies.retain(|anomaly, _| !Dependencies::reports(*anomaly));
+            self.dependencies(&self.versions).check(&mut anomalies);
+            self.analysis.anomalies = anomalies;
+        }
+        Some(self)
+    }
+
+    /// Gives back the transactions, unless the analysis has changed their outcomes.
+    pub fn into_transactions(self) -> Option<Transactions> {
+        (!allows_dirty_reads(self.model)).then_some(self.analysis.transactions)
     }
 
     /// The violations that the reads show directly.
@@ -181,4 +203,8 @@ impl StrictAnalysis {
         }
         found
     }
+}
+
+fn allows_dirty_reads(model: Model) -> bool {
+    !model.implies(Model::ReadCommitted)
 }

@@ -11,6 +11,8 @@ use crate::random;
 use crate::workload::txn::check::analysis::analyse;
 use crate::workload::txn::check::anomaly::{Anomaly, TransactionOrder};
 use crate::workload::txn::check::judgement::{judge, order};
+use crate::workload::txn::check::strict::StrictAnalysis;
+use crate::workload::txn::check::transaction::Transactions;
 use crate::workload::txn::model::Model;
 use crate::workload::txn::objects::Objects;
 
@@ -94,5 +96,24 @@ fn verdicts_on_random_histories_match_the_reference() {
         let invalid = agree(objects);
         let share = HISTORIES / 4..HISTORIES * 3 / 4;
         assert!(share.contains(&invalid), "{invalid} of {HISTORIES} are invalid");
+    }
+}
+
+#[test]
+fn a_reused_analysis_finds_the_same_violations_as_a_new_one() {
+    let mut rng = random::generator(1, "histories");
+    for objects in [Objects::Registers, Objects::Lists] {
+        for _ in 0..HISTORIES {
+            let text = generate(&mut rng, objects);
+            let transactions = Transactions::of(&history(&text), objects == Objects::Lists);
+            let new = |model| StrictAnalysis::new(transactions.clone(), objects, model);
+            assert!(new(Model::Serializable).for_model(Model::ReadUncommitted).is_none());
+
+            let mut reused = new(Model::StrictSerializable);
+            for model in [Model::Serializable, Model::ReadCommitted, Model::StrongReadCommitted] {
+                reused = reused.for_model(model).unwrap();
+                assert_eq!(reused.observed(), new(model).observed(), "{}: {text}", model.name());
+            }
+        }
     }
 }
