@@ -2,11 +2,11 @@
 
 use std::fs::File;
 
-use object::{Object, ObjectSection, ObjectSymbol, ReadCache, SectionKind};
 use rustc_demangle::demangle;
 
 use super::local_crates::{Crates, Origin};
 use super::shared_static::Static;
+use super::writable_symbols::writable_symbols;
 use crate::cluster::processes::reaper::this_program;
 
 /// Statics declared by `tracing` macros. We ignore them, because they only cache whether a log call is enabled.
@@ -61,15 +61,9 @@ fn crates_in(path: &str) -> impl Iterator<Item = &str> {
 
 /// The paths of all variables that this program can write to.
 fn variables() -> Option<Vec<String>> {
-    let file = ReadCache::new(File::open(this_program().ok()?).ok()?);
-    let program = object::File::parse(&file).ok()?;
-    let writable: Vec<_> =
-        program.sections().filter(is_writable).map(|section| section.index()).collect();
-    let variables = program
-        .symbols()
-        .filter(|symbol| symbol.section_index().is_some_and(|index| writable.contains(&index)));
-    let paths = variables.filter_map(|symbol| Some(format!("{:#}", demangle(symbol.name().ok()?))));
-    Some(paths.collect())
+    let executable = File::open(this_program().ok()?).ok()?;
+    let symbols = writable_symbols(&executable)?;
+    Some(symbols.iter().map(|symbol| format!("{:#}", demangle(symbol))).collect())
 }
 
 /// The variable's name: the last upper-case segment of `path`, as in `stage::KV::next::COUNT`.
@@ -78,13 +72,6 @@ fn name(path: &str) -> &str {
     let ends = [".", "::{{constant}}", "::{K#"].into_iter().filter_map(|suffix| path.find(suffix));
     let is_name = |part: &&str| part.chars().all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '_'));
     path[..ends.min().unwrap_or(path.len())].rsplit("::").find(is_name).unwrap_or(path)
-}
-
-/// Whether the program can write to a section. `.data.rel.ro` doesn't count, because only the loader writes to it.
-fn is_writable<'a>(section: &impl ObjectSection<'a>) -> bool {
-    use SectionKind::{Data, Tls, TlsVariables, UninitializedData, UninitializedTls};
-    matches!(section.kind(), Data | UninitializedData | Tls | UninitializedTls | TlsVariables)
-        && section.name() != Ok(".data.rel.ro")
 }
 
 #[cfg(test)]
