@@ -101,6 +101,8 @@ fn known_types(kind: &str, probe: fn(&str) -> Option<serde_json::Error>) -> Opti
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use serde::Deserialize;
     use serde_json::value::RawValue;
     use serde_json::{Value, json};
@@ -246,9 +248,9 @@ mod tests {
             assert_eq!((echo.get(), id), (digits, Some(MessageId::Short(1))));
         }
         let unit = read_body::<Exact>(r#"{"type":"read","more":1,"msg_id":2}"#);
-        assert!(matches!(unit, Ok((Some(MessageId::Short(2)), Exact::Read))), "{unit:?}");
+        assert_matches!(unit, Ok((Some(MessageId::Short(2)), Exact::Read)));
         let added = read_body::<Exact>(r#"{"delta":-3,"type":"add"}"#);
-        assert!(matches!(added, Ok((None, Exact::Add(Delta { delta: -3 })))), "{added:?}");
+        assert_matches!(added, Ok((None, Exact::Add(Delta { delta: -3 }))));
 
         let rejection = |body: &str| {
             let error = read_body::<Exact>(body).unwrap_err();

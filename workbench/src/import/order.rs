@@ -64,8 +64,8 @@ fn overlap_ties(operations: &[ClientOperation], occurrences: &mut [Occurrence]) 
         one.event.time().is_some() && one.event.time() == next.event.time()
     };
     let matters =
-        |pair: &&[Occurrence]| is_tie(&pair[0], &pair[1]) && pair[0].operation != pair[1].operation;
-    let first = occurrences.windows(2).find(matters)?[1].event.location;
+        |[one, next]: &&[Occurrence; 2]| is_tie(one, next) && one.operation != next.operation;
+    let first = occurrences.array_windows().find(matters)?[1].event.location;
     let subject = format!("Some events have the same `time`, starting at {first}");
     if let Some(sorted) = by_index(operations, occurrences) {
         occurrences.copy_from_slice(&sorted);
@@ -133,7 +133,7 @@ fn sort(
     occurrences.sort_by_key(stamp);
     if !has_times
         && let Some([_, second]) =
-            occurrences.windows(2).find(|pair| stamp(&pair[0]) == stamp(&pair[1]))
+            occurrences.array_windows().find(|[one, next]| stamp(one) == stamp(next))
     {
         return Err(second.event.rejection(format!(
             "two events have this `index`, so the events can't be sorted, although {} is out of order. {advice}",

@@ -251,11 +251,11 @@ pub fn explanation(output: &str) -> Vec<&str> {
 pub fn times_in(text: &str) -> Vec<f64> {
     let text = text.replace('(', " at ");
     let words: Vec<_> = text.split([' ', '\n', '\u{a0}']).filter(|word| !word.is_empty()).collect();
-    let moment = |words: &[&str]| {
-        let has_millis = words[1].split_once('.').is_some_and(|(_, millis)| millis.len() == 3);
-        let has_unit = words[2].trim_end_matches(|c: char| c.is_ascii_punctuation()) == "s";
-        let is_moment = ["at", "from", "to"].contains(&words[0].trim_start_matches(['[', '"']));
-        words[1].parse().ok().filter(|_| has_millis && has_unit && is_moment)
+    let moment = |&[before, number, unit]: &[&str; 3]| {
+        let has_millis = number.split_once('.').is_some_and(|(_, millis)| millis.len() == 3);
+        let has_unit = unit.trim_end_matches(|c: char| c.is_ascii_punctuation()) == "s";
+        let is_moment = ["at", "from", "to"].contains(&before.trim_start_matches(['[', '"']));
+        number.parse().ok().filter(|_| has_millis && has_unit && is_moment)
     };
-    words.windows(3).filter_map(moment).collect()
+    words.array_windows().filter_map(moment).collect()
 }

@@ -37,9 +37,11 @@ impl Workload for Lease {
     fn check(history: &History<Self>) -> std::result::Result<(), Violation> {
         let grants = history.responses().filter(|(_, it)| matches!(it, Response::AcquireOk));
         let grants: Vec<_> = grants.map(|(operation, _)| operation).collect();
-        let overlap = grants.windows(2).find(|it| it[1].end < Some(it[0].start + LEASE));
-        overlap
-            .map_or(Ok(()), |it| Err(Violation::new("two leases overlap").with(it[0]).with(it[1])))
+        let overlap =
+            grants.array_windows().find(|[grant, next]| next.end < Some(grant.start + LEASE));
+        overlap.map_or(Ok(()), |&[grant, next]| {
+            Err(Violation::new("two leases overlap").with(grant).with(next))
+        })
     }
 }
 

@@ -1,5 +1,7 @@
 //! The explanations of simulated runs are true, and name the cause.
 
+use std::assert_matches;
+
 use broadcast_3b::Server as Forwarder;
 use insta::assert_snapshot;
 use known_bad::broadcast::Server;
@@ -74,7 +76,7 @@ fn a_node_that_forgets_acknowledged_values_is_identified() {
     for value in values {
         let [lacking] = value.lacking.as_slice() else { panic!("one node: {value:?}") };
         let forgot = lacking.forgot;
-        assert!(matches!(forgot, Some(Proof::Returned(_) | Proof::Acknowledged(_))), "{value:?}");
+        assert_matches!(forgot, Some(Proof::Returned(_) | Proof::Acknowledged(_)), "{value:?}");
         assert_eq!(lacking.sent, 0);
     }
 }

@@ -30,8 +30,8 @@ impl<'a> Value<'a> {
     /// A map with these entries. Fails if a key occurs twice.
     pub fn map(mut entries: Vec<(Value<'a>, Value<'a>)>) -> Result<Value<'a>, String> {
         entries.sort_unstable();
-        match entries.windows(2).find(|pair| pair[0].0 == pair[1].0) {
-            Some(pair) => Err(format!("a map has the key {} twice", pair[0].0)),
+        match entries.array_windows().find(|[(key, _), (next_key, _)]| key == next_key) {
+            Some([(key, _), _]) => Err(format!("a map has the key {key} twice")),
             None => Ok(Value::Map(entries.into())),
         }
     }

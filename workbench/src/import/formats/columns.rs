@@ -122,8 +122,7 @@ fn unreadable_event(text: &str) -> String {
 /// number, the type may be misspelt or lack its colon.
 fn resembles_columns(text: &str) -> bool {
     let words: Vec<&str> = [""].into_iter().chain(text.split_whitespace()).collect();
-    words.windows(3).any(|words| {
-        let [process, type_, f] = [words[0], words[1], words[2]];
+    words.array_windows().any(|&[process, type_, f]| {
         let is_function =
             ["read", "write", "cas", "get", "put", "txn"].contains(&f.trim_start_matches(':'));
         let is_type = is_decisive_type(type_.trim_start_matches(':'));
@@ -138,7 +137,7 @@ fn resembles_map(text: &str) -> bool {
     let text = text.to_ascii_lowercase();
     let words = text.split(|character: char| !character.is_alphanumeric());
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
-    words.windows(2).any(|pair| pair[0] == "type" && is_decisive_type(pair[1]))
+    words.array_windows().any(|&[name, value]| name == "type" && is_decisive_type(value))
         || ["process", "type", "f"].iter().all(|field| words.contains(field))
 }
 

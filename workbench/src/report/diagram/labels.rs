@@ -119,7 +119,7 @@ mod tests {
         }
         assert!(heights.len() >= 2, "{heights:?}");
         heights.sort_by(f64::total_cmp);
-        assert!(heights.windows(2).all(|pair| pair[1] - pair[0] >= HEIGHT), "{heights:?}");
+        assert!(heights.array_windows().all(|[one, next]| next - one >= HEIGHT), "{heights:?}");
     }
 
     #[test]

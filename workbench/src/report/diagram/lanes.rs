@@ -168,8 +168,8 @@ mod tests {
                 let partition = partition(PartitionShape::MajoritiesRing, nodes, seed);
                 let lanes = lanes(&names, &[&partition]);
                 assert!(lanes.walls(&partition).is_empty());
-                for pair in lanes.nodes.windows(2) {
-                    let [one, other] = [pair[0], pair[1]].map(|node| &names[node]);
+                for &[one, other] in lanes.nodes.array_windows() {
+                    let [one, other] = [one, other].map(|node| &names[node]);
                     assert!(!partition.cuts(one, other), "{}", partition.sides);
                 }
             }

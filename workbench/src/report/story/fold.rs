@@ -131,8 +131,9 @@ fn blank_counters<K: Ord>(streams: impl Iterator<Item = K>, events: &mut [Vec<&s
     }
     for group in groups.values().filter(|group| group.len() >= MIN_SAMPLES) {
         let changes = |position: usize| {
-            let differs = |pair: &&[usize]| events[pair[0]][position] != events[pair[1]][position];
-            group.windows(2).filter(differs).count()
+            let differs =
+                |&&[one, next]: &&[usize; 2]| events[one][position] != events[next][position];
+            group.array_windows().filter(differs).count()
         };
         let is_counter = |position: &usize| 4 * changes(*position) > 3 * (group.len() - 1);
         let counters: Vec<usize> = (0..events[group[0]].len()).filter(is_counter).collect();

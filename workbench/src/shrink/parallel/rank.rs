@@ -97,13 +97,13 @@ fn count_true(flags: impl IntoIterator<Item = bool>) -> usize {
 
 /// Whether two operations start within [`MARGIN`] of each other.
 pub fn has_concurrent_operations(case: &Case) -> bool {
-    case.operations().windows(2).any(|pair| pair[1].at.since(pair[0].at) < MARGIN)
+    case.operations().array_windows().any(|[step, next]| next.at.since(step.at) < MARGIN)
 }
 
 /// Whether a fault starts or ends within [`MARGIN`] after an operation.
 fn has_tight_timing(case: &Case) -> bool {
     let steps: Vec<&Step> = case.main_steps().collect();
-    steps.windows(2).any(|pair| {
-        pair[0].is_operation() && !pair[1].is_operation() && pair[1].at.since(pair[0].at) < MARGIN
+    steps.array_windows().any(|[step, next]| {
+        step.is_operation() && !next.is_operation() && next.at.since(step.at) < MARGIN
     })
 }

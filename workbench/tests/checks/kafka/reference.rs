@@ -165,8 +165,8 @@ impl<'a> Log<'a> {
                 {
                     compare(last.1, first.1, "poll-skip", "nonmonotonic-poll");
                 }
-                for pair in entries.windows(2) {
-                    compare(pair[0].1, pair[1].1, "int-poll-skip", "int-nonmonotonic-poll");
+                for [entry, next] in entries.array_windows() {
+                    compare(entry.1, next.1, "int-poll-skip", "int-nonmonotonic-poll");
                 }
             }
             let sent = |operation: &Operation| {

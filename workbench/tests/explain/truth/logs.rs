@@ -140,8 +140,8 @@ impl Log<'_> {
         {
             return Some(
                 self.returned
-                    .windows(2)
-                    .any(|two| two[0].is(node, from, at) && two[1].is(node, to, at)),
+                    .array_windows()
+                    .any(|[one, next]| one.is(node, from, at) && next.is(node, to, at)),
             );
         }
         if let Some([node, from, by, at, to]) = scan(

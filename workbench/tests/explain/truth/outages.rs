@@ -44,11 +44,11 @@ pub fn untrue(facts: &Facts, explained: &Explained) -> Vec<String> {
         .filter(|line| is_true(facts, line) == Some(false))
         .cloned()
         .collect();
-    for pair in explained.lines.windows(2) {
-        if let Some([node, id]) = scan("{} then started again from {}", &pair[1])
-            && reissued_first_id(facts, node, id, &pair[0]) != Some(true)
+    for [previous, line] in explained.lines.array_windows() {
+        if let Some([node, id]) = scan("{} then started again from {}", line)
+            && reissued_first_id(facts, node, id, previous) != Some(true)
         {
-            untrue.push(pair[1].clone());
+            untrue.push(line.clone());
         }
     }
     untrue

@@ -127,8 +127,8 @@ fn is_true(facts: &Facts, explained: &Explained, line: &str) -> Option<bool> {
         times.dedup();
         let shown = &times[times.len().checked_sub(count.parse::<usize>().ok()? + 1)?..];
         let actual: Vec<_> = shown
-            .windows(2)
-            .map(|pair| (world::time::Time::ZERO + pair[1].since(pair[0])).to_string())
+            .array_windows()
+            .map(|&[earlier, later]| (world::time::Time::ZERO + later.since(earlier)).to_string())
             .collect();
         return Some(actual.join(", ") == format!("{}, {silence}", gaps.replace(" and ", ", ")));
     }

@@ -1,5 +1,6 @@
 //! The rule tests accept correct designs, and find bugs in servers whose messages differ from the stages'.
 
+use std::assert_matches;
 use std::env;
 use std::hint::black_box;
 use std::process::Command;
@@ -118,7 +119,7 @@ fn a_bug_breaks_the_rule_that_forbids_it() {
         ),
     ] {
         let outcome = rules.iter().find(|rule| rule.name == name).expect(name).test(&subject);
-        assert!(matches!(outcome, Outcome::Broken(_)), "{name}: {outcome:?}");
+        assert_matches!(outcome, Outcome::Broken(_), "{name}");
     }
 }
 
@@ -135,7 +136,7 @@ fn a_wrong_answer_to_an_exercise_breaks_a_rule_that_the_right_answer_keeps() {
         let rule = rules.iter().find(|rule| rule.name == name).expect(name);
         assert_eq!(rule.test(&raft(design)), Outcome::Passed, "{name}");
         let outcome = rule.test(&raft(&[design, &[bug]].concat()));
-        assert!(matches!(outcome, Outcome::Broken(_)), "{name}: {outcome:?}");
+        assert_matches!(outcome, Outcome::Broken(_), "{name}");
     }
 }
 
@@ -149,7 +150,7 @@ fn a_leader_that_resets_its_round_breaks_a_rule_of_reads() {
         raft(&[PreVote, CheckQuorum, EmptyEntryPerTerm, ReadIndex, OldRoundsConfirmReads]),
     ] {
         let outcome = rule.test(&subject);
-        assert!(matches!(outcome, Outcome::Broken(_)), "{outcome:?}");
+        assert_matches!(outcome, Outcome::Broken(_));
     }
 }
 
@@ -162,7 +163,7 @@ fn other_protocols_are_not_tested() {
     ] {
         for rule in rules_of(challenge) {
             let outcome = rule.test(&subject);
-            assert!(matches!(outcome, Outcome::NotTested(_)), "{rule}: {outcome:?}");
+            assert_matches!(outcome, Outcome::NotTested(_), "{rule}");
         }
     }
 }
@@ -221,7 +222,7 @@ fn bugs_are_found_in_a_leader_that_waits_for_its_no_op_entry() {
             (Figure8, FIGURE_8),
         ] {
             let outcome = outcome(name, &[design, &[bug]].concat());
-            assert!(matches!(outcome, Outcome::Broken(_)), "{design:?}, {bug:?}: {outcome:?}");
+            assert_matches!(outcome, Outcome::Broken(_), "{design:?}, {bug:?}");
         }
     }
 }
@@ -229,7 +230,7 @@ fn bugs_are_found_in_a_leader_that_waits_for_its_no_op_entry() {
 #[test]
 fn large_batches_do_not_hide_the_bug_of_figure_8() {
     let outcome = outcome(FIGURE_8, &[EmptyEntryPerTerm, MaxBatch(1_024), Batches, Figure8]);
-    assert!(matches!(outcome, Outcome::Broken(_)), "{outcome:?}");
+    assert_matches!(outcome, Outcome::Broken(_));
 }
 
 /// This Raft answers with ordinary messages, which no RPC's timeout discards.
@@ -245,7 +246,7 @@ fn a_leader_without_heartbeats_fails_the_tests_that_need_them() {
     let rules = rules_of("raft-log");
     let rule = rules.iter().find(|rule| rule.name == FIGURE_8).expect(FIGURE_8);
     let outcome = rule.test(&raft(&[NoHeartbeats]));
-    assert!(matches!(outcome, Outcome::OtherBug(_)), "{outcome:?}");
+    assert_matches!(outcome, Outcome::OtherBug(_));
 }
 
 #[test]
@@ -253,7 +254,7 @@ fn a_timer_that_is_never_reset_is_not_blamed_on_rare_heartbeats() {
     let rules = rules_of("raft-election");
     let rule = rules.iter().find(|rule| rule.name == RARE_HEARTBEATS).expect(RARE_HEARTBEATS);
     let outcome = rule.test(&raft(&[HeartbeatKeepsTimer]));
-    assert!(matches!(outcome, Outcome::NotTested(_)), "{outcome:?}");
+    assert_matches!(outcome, Outcome::NotTested(_));
 }
 
 /// Our Raft with a no-op entry, but it takes 2 ms to handle each request.

@@ -64,8 +64,8 @@ fn a_longer_timeout_detects_later_and_is_wrong_less_often() {
                 delays.push((last + timeout - kill).max(0.0));
             }
         }
-        let gaps = healthy.iter().flat_map(|(_, times)| times.windows(2));
-        let mistakes = gaps.filter(|gap| gap[1] - gap[0] > timeout).count();
+        let gaps = healthy.iter().flat_map(|(_, times)| times.array_windows());
+        let mistakes = gaps.filter(|&&[last, next]| next - last > timeout).count();
         (delays.iter().sum::<f64>() / delays.len() as f64, mistakes as f64 / 10.0)
     };
     let timeouts = [1.0, 1.25, 1.5, 2.0, 3.0, 4.0];

@@ -85,8 +85,8 @@ mod tests {
         let plan: Vec<ScheduledOperation> =
             (0..10_000).map(|_| generator.next(session.as_mut())).collect();
         assert_eq!(plan[0].time, Time::ZERO, "the first comes at once");
-        for pair in plan.windows(2) {
-            assert!(pair[1].time.since(pair[0].time) < Duration::from_millis(200));
+        for [earlier, later] in plan.array_windows() {
+            assert!(later.time.since(earlier.time) < Duration::from_millis(200));
         }
         let rate = 10_000.0 / plan[9999].time.seconds();
         assert!((9.8..10.2).contains(&rate), "{rate} operations a second");

@@ -66,10 +66,10 @@ mod tests {
     fn actions_alternate_and_the_first_is_due_at_once() {
         let acts: Vec<Step> = nemesis().take(2000).collect();
         assert_eq!(acts[0].at, Time::ZERO);
-        for (index, pair) in acts.windows(2).enumerate() {
-            let gap = pair[1].at.since(pair[0].at);
-            assert!(pair[0].at <= pair[1].at && gap < Duration::from_secs(20));
-            assert_eq!(matches!(pair[0].action, Action::Partition(_)), index % 2 == 0);
+        for (index, [act, next]) in acts.array_windows().enumerate() {
+            let gap = next.at.since(act.at);
+            assert!(act.at <= next.at && gap < Duration::from_secs(20));
+            assert_eq!(matches!(act.action, Action::Partition(_)), index % 2 == 0);
         }
         let mean = acts[1999].at.seconds() / 1999.0;
         assert!((9.5..10.5).contains(&mean), "a gap is {mean} s on average");

@@ -150,8 +150,8 @@ impl AttemptSeries {
 
     /// The indexes of the late attempts.
     pub(crate) fn late_attempts(&self) -> impl Iterator<Item = usize> {
-        let pairs = self.attempts.windows(2).enumerate();
-        pairs.filter(|(_, pair)| pair[0].is_late(&pair[1])).map(|(index, _)| index)
+        let pairs = self.attempts.array_windows().enumerate();
+        pairs.filter(|(_, [attempt, next])| attempt.is_late(next)).map(|(index, _)| index)
     }
 
     /// When nodes handled a request that they had handled before, or a reply to such a request.

@@ -111,6 +111,7 @@ impl StateMachine for SeqKv {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
     use std::collections::BTreeSet;
 
     use super::*;
@@ -275,7 +276,7 @@ mod tests {
         store.request("n0", r#"{"type":"write","key":"old","value":7}"#);
         (1001..1100).for_each(|value| store.write("n0", value));
         let read = store.request("n1", r#"{"type":"read","key":"old"}"#);
-        assert!(matches!(read, Reply::ReadOk { .. }), "{read:?}");
+        assert_matches!(read, Reply::ReadOk { .. });
     }
 
     #[test]

@@ -126,7 +126,9 @@ fn without_jitter_all_values_are_retried_at_the_same_moments() {
         ("2. Doubling", attempts(policies::busy_without_jitter())),
         ("3. Doubling and jitter", attempts(servers::named("busy"))),
     ];
-    let is_herd = |values: &[Vec<i64>]| values.windows(2).all(|pair| pair[1].starts_with(&pair[0]));
+    let is_herd = |values: &[Vec<i64>]| {
+        values.array_windows().all(|[before, after]| after.starts_with(before))
+    };
     assert_eq!(panels.each_ref().map(|(_, values)| is_herd(values)), [true, true, false]);
     keep("plot-herd.svg", &plots::herd(&panels));
 }

@@ -14,12 +14,12 @@ pub fn timeouts_and_backoffs(attempts: &[i64], heal: i64) -> String {
     plot.text("end", plot.x(heal) - 5.0, 18, "partition");
     plot.text("", plot.x(heal) + 5.0, 18, "healed");
     plot.text("", LEFT + 1.0, 18, "timeout");
-    for (row, pair) in attempts.windows(2).enumerate() {
-        let timed_out = pair[0] + TIMEOUT;
-        plot.bar("timeout", [pair[0], timed_out], top(row) + 5, 4);
-        plot.bar("orange", [timed_out, pair[1]], top(row), 14);
-        let label = format!("{} ms{}", pair[1] - timed_out, if row == 0 { " backoff" } else { "" });
-        plot.text("orange", plot.x(pair[1]) + 4.0, top(row) + 11, &label);
+    for (row, &[sent, retried]) in attempts.array_windows().enumerate() {
+        let timed_out = sent + TIMEOUT;
+        plot.bar("timeout", [sent, timed_out], top(row) + 5, 4);
+        plot.bar("orange", [timed_out, retried], top(row), 14);
+        let label = format!("{} ms{}", retried - timed_out, if row == 0 { " backoff" } else { "" });
+        plot.text("orange", plot.x(retried) + 4.0, top(row) + 11, &label);
     }
     let last = attempts.len() - 1;
     plot.dot(plot.x(attempts[last]), top(last) + 7, 4);

@@ -1,5 +1,7 @@
 //! Compares the search with brute force on random histories of a register.
 
+use std::assert_matches;
+
 use rand::RngExt;
 use rand::rngs::StdRng;
 
@@ -176,7 +178,7 @@ fn a_stale_read_after_many_concurrent_writes_is_found() {
         let mut calls: Vec<Call> = (1..=writes).map(write).collect();
         calls.push(Call::new(3 * writes, Some(4 * writes), CallKind::Read(0)));
         let outcome = search_register(&calls, 0, default_step_limit(calls.len()));
-        assert!(matches!(outcome, Decision::Stuck { rejected, .. } if rejected == writes));
+        assert_matches!(outcome, Decision::Stuck { rejected, .. } if rejected == writes);
     }
 }
 
@@ -187,9 +189,9 @@ fn a_long_history_needs_few_steps_per_operation_even_if_its_last_read_is_wrong()
         Shape { operations, clients: 10, values, unknown_outcomes: 0.01, wrong_results: 0.0 };
     let mut calls = history(&shape, &mut random::generator(1, "test"));
     let max_steps = 20 * operations as u64;
-    assert!(matches!(search_register(&calls, 0, max_steps), Decision::Linearizable(_)));
+    assert_matches!(search_register(&calls, 0, max_steps), Decision::Linearizable(_));
     calls.push(Call::new(3 * operations, Some(4 * operations), CallKind::Read(values)));
-    assert!(matches!(search_register(&calls, 0, max_steps), Decision::Stuck { .. }));
+    assert_matches!(search_register(&calls, 0, max_steps), Decision::Stuck { .. });
 }
 
 #[test]
@@ -221,9 +223,9 @@ fn a_long_history_with_many_values_and_timeouts_is_decided() {
         wrong_results: 0.0,
     };
     let calls = history(&shape, &mut random::generator(1, "test"));
-    assert!(matches!(search(&calls, &Register(&calls), 0, 100_000), Decision::GivenUp));
-    assert!(matches!(
+    assert_matches!(search(&calls, &Register(&calls), 0, 100_000), Decision::GivenUp);
+    assert_matches!(
         search_register(&calls, 0, default_step_limit(calls.len())),
         Decision::Linearizable(_)
-    ));
+    );
 }

@@ -55,8 +55,9 @@ impl Downtime {
         times.push(window.until);
 
         // If several gaps are equally long, `max_by_key` returns the last one. Reverse them to get the first.
-        let longest = times.windows(2).rev().max_by_key(|gap| gap[1].since(gap[0]))?;
-        Some(Downtime { from: longest[0], until: longest[1], window: window.clone() })
+        let &[from, until] =
+            times.array_windows().rev().max_by_key(|[from, until]| until.since(*from))?;
+        Some(Downtime { from, until, window: window.clone() })
     }
 
     /// Says why the measurement proves nothing, if most of it was a gap that had not ended. The cluster may have stopped

@@ -134,8 +134,8 @@ impl SlowestValue {
     fn shares_in_words(&self) -> String {
         let network: Duration =
             self.path.iter().skip(1).map(|hop| hop.arrived.since(hop.sent)).sum();
-        let wait = |pair: &[Hop]| (pair[1].sent.since(pair[0].arrived), pair[0].to.clone());
-        let waits: Vec<(Duration, String)> = self.path.windows(2).map(wait).collect();
+        let wait = |[hop, next]: &[Hop; 2]| (next.sent.since(hop.arrived), hop.to.clone());
+        let waits: Vec<(Duration, String)> = self.path.array_windows().map(wait).collect();
         let waiting: Duration = waits.iter().map(|(wait, _)| *wait).sum();
 
         let mut shares =

@@ -149,8 +149,7 @@ impl ImpossibleAnswers {
 
 /// Whether each of the `answers` follows the previous one: it has the same client, or started after that one ended.
 fn are_one_by_one(key: &NumberedKey, answers: &[usize]) -> bool {
-    answers.windows(2).all(|pair| {
-        let (earlier, later) = (pair[0], pair[1]);
+    answers.array_windows().all(|&[earlier, later]| {
         let client = key.calls[earlier].client;
         let has_same_client = client.is_some() && client == key.calls[later].client;
         has_same_client || key.operations[earlier].end() < key.operations[later].invocation.index

@@ -53,7 +53,7 @@ impl SendAttempts {
             "{}'s last {} attempts to reach {receiver} were {} apart, and the read came {} later",
             &nodes[*sender],
             times.len(),
-            joined(times.windows(2).map(|pair| gap(pair[0], pair[1])), "and"),
+            joined(times.array_windows().map(|&[earlier, later]| gap(earlier, later)), "and"),
             gap(*last, read),
         ))
     }

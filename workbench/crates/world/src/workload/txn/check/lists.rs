@@ -59,8 +59,8 @@ fn lists_read(transactions: &Transactions) -> Vec<Vec<&[ValueId]>> {
 
 /// Finds two reads of a key that disagree on the order of appends, such as `[1, 2]` and `[1, 3]`.
 fn conflict((key, lists): (KeyId, &Vec<&[ValueId]>)) -> Option<Evidence> {
-    let pair = lists.windows(2).find(|pair| !pair[1].starts_with(pair[0]))?;
-    Some(Evidence::Lists { key, lists: [pair[0].to_vec(), pair[1].to_vec()] })
+    let pair = lists.array_windows().find(|[shorter, longer]| !longer.starts_with(shorter))?;
+    Some(Evidence::Lists { key, lists: pair.map(<[ValueId]>::to_vec) })
 }
 
 /// The order of a key's appends: the longest list that was read, without duplicates.

@@ -26,9 +26,8 @@ impl Transactions {
         }
         // Sorting puts lists with a common prefix next to each other, so it is enough to compare neighbours.
         lists.sort();
-        let pairs = lists.windows(2).filter(|pair| pair[0].0 == pair[1].0);
-        let differences = pairs.flat_map(|pair| {
-            let [one, other] = [pair[0].1, pair[1].1];
+        let pairs = lists.array_windows().filter(|[(key, _), (next_key, _)]| key == next_key);
+        let differences = pairs.flat_map(|&[(_, one), (_, other)]| {
             let shared = one.iter().zip(other).take_while(|(one, other)| one == other).count();
             [one.get(shared), other.get(shared)].into_iter().flatten().copied()
         });
