@@ -120,5 +120,5 @@ fn answers(reply: &Message, request: &Message) -> bool {
 
 /// The JSON text of a field of the message's body.
 pub(super) fn field<'a>(message: &'a Message, name: &str) -> Option<&'a str> {
-    Fields::read(message.body.get()).ok()?.text(name)
+    Fields::of(&message.body).ok()?.text(name)
 }

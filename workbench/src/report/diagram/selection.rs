@@ -121,7 +121,7 @@ impl<'a> DiagramMessage<'a> {
     }
 
     fn new(message: &'a Message, workload: &dyn Workload) -> Option<DiagramMessage<'a>> {
-        let body = Fields::read(message.body.get()).unwrap_or_default();
+        let body = Fields::of(&message.body).unwrap_or_default();
         let number = |name| body.get(name).and_then(|number| number.get().parse().ok());
         let in_reply_to = number("in_reply_to");
         let part = match (message.src, message.dest) {

@@ -65,7 +65,7 @@ pub fn label(message: &DiagramMessage, selection: &Selection) -> String {
 
 /// The label of a request to a service, such as `cas "sum" 3 5`, or of a service's reply, such as `5` or `error 22`.
 fn service_label(message: &DiagramMessage) -> String {
-    let body = Fields::read(message.body.get()).unwrap_or_default();
+    let body = Fields::of(&message.body).unwrap_or_default();
     let kind = message.kind.as_deref().unwrap_or_default();
     let names: &[&str] = match kind {
         "read_ok" => &["value"],

@@ -15,7 +15,7 @@ pub(super) fn abridged(message: MessageRef, nodes: usize) -> Option<Box<RawValue
         return None;
     }
     let is_set_up = |fields: &Fields| fields.is("type", "init") || fields.is("type", "topology");
-    let fields = Fields::read(message.body.get()).ok().filter(is_set_up)?;
+    let fields = Fields::of(message.body).ok().filter(is_set_up)?;
     let note = to_raw_value("… (see journal.jsonl)").ok()?;
     let short = fields.iter().map(|(name, value)| {
         (name, if value.get().starts_with(['[', '{']) { &*note } else { value })

@@ -33,7 +33,7 @@ pub(super) fn logs(message_window: &MessageWindow, messages: &[&Message]) -> Tra
     let (mut requests, mut known) = (IndexMap::default(), BTreeSet::new());
     for (index, message) in messages {
         let Fate::Delivered { .. } = message.fate else { continue };
-        let Ok(fields) = Fields::read(message.body.get()) else { continue };
+        let Ok(fields) = Fields::of(&message.body) else { continue };
         let (node, client) = match (message.src, message.dest) {
             (Endpoint::Client(client), _) => {
                 // A client waits for one reply at a time, so only its latest request matters.

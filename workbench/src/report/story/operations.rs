@@ -90,7 +90,7 @@ impl<'a> Narrator<'a> {
 
     /// The argument or the result in a message.
     fn content(&self, message: &Message) -> Option<String> {
-        let content = self.window.info.workload.content(&Fields::read(message.body.get()).ok()?)?;
+        let content = self.window.info.workload.content(&Fields::of(&message.body).ok()?)?;
         Some(self.quoter.quote(&content.to_string()))
     }
 

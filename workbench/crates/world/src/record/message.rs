@@ -82,7 +82,7 @@ impl<Body> Message<Body> {
 impl MessageRef<'_> {
     /// The `type` in its body; empty if there is none.
     pub(crate) fn type_name(&self) -> String {
-        let fields = Fields::read(self.body.get()).ok();
+        let fields = Fields::of(self.body).ok();
         let name = fields.as_ref().and_then(|fields| fields.get("type")).map(RawValue::get);
         name.unwrap_or_default().trim_matches('"').to_owned()
     }

@@ -30,7 +30,7 @@ pub struct ValueOperation {
 impl ValueOperation {
     /// The value that a client's request adds, if any.
     pub fn value_in(&self, body: &RawValue) -> Option<usize> {
-        let body = Fields::read(body.get()).ok()?;
+        let body = Fields::of(body).ok()?;
         let value = body.is("type", self.f).then(|| body.get(self.field))??;
         value.get().parse().ok()
     }
