@@ -6,15 +6,15 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::RawValue;
 
-use crate::{Error, ErrorCode, MessageId, Result, excerpt};
+use crate::{Error, ErrorCode, MessageId, RawBody, Result, excerpt};
 
 /// A message. By default, the body is kept as JSON text, and is parsed later by code that knows the body's type.
 ///
 /// Other top-level keys, such as the `id` that Maelstrom's network gives a message, are ignored.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Message<B = Box<RawValue>> {
+pub struct Message<B = RawBody> {
     /// The sender: `n0`, `n1`, … for nodes, `c0`, `c1`, … for clients.
     pub src: String,
     /// The recipient.
@@ -61,6 +61,19 @@ impl Message {
         })
     }
 
+    /// Appends the message to `lines`, as one line. Unlike serialising the whole message, this doesn't parse the body.
+    #[cfg(unix)]
+    pub(crate) fn write_line(&self, lines: &mut Vec<u8>) -> serde_json::Result<()> {
+        lines.extend(br#"{"src":"#);
+        serde_json::to_writer(&mut *lines, &self.src)?;
+        lines.extend(br#","dest":"#);
+        serde_json::to_writer(&mut *lines, &self.dest)?;
+        lines.extend(br#","body":"#);
+        lines.extend(self.body.get().as_bytes());
+        lines.extend(b"}\n");
+        Ok(())
+    }
+
     /// Parses the body's `type`, `msg_id` and `in_reply_to`. The two IDs are parsed as the type `Id`, which can be
     /// `u64` or [`MessageId`]. Use `MessageId` to accept any integer.
     ///
@@ -100,7 +113,7 @@ pub struct Body<'a, B> {
 impl<B: Serialize> Body<'_, B> {
     /// A message with this body. Fails as [`Message::new`] does.
     pub fn to_message(&self, src: &str, dest: &str) -> Result<Message> {
-        address(src, dest, to_raw_value(self), self.in_reply_to.is_some())
+        address(src, dest, RawBody::of(self), self.in_reply_to.is_some())
     }
 }
 
@@ -108,7 +121,7 @@ impl<B: Serialize> Body<'_, B> {
 fn address(
     src: &str,
     dest: &str,
-    body: serde_json::Result<Box<RawValue>>,
+    body: serde_json::Result<RawBody>,
     is_reply: bool,
 ) -> Result<Message> {
     let mut body = body.map_err(not_an_object)?;
@@ -120,11 +133,11 @@ fn address(
 
 /// A handler may return another node's reply as its own. The body then has two `in_reply_to` fields, and the last is
 /// the correct one. Returns the body without the first, or `None` if there is no such duplicate.
-fn without_old_reply_id(body: &RawValue) -> Option<Box<RawValue>> {
+fn without_old_reply_id(body: &RawBody) -> Option<RawBody> {
     // Parsing is slow, so first search the text before the last field.
     body.get().rsplit_once(',').filter(|(before, _)| before.contains("\"in_reply_to\""))?;
     let fields: BTreeMap<String, &RawValue> = serde_json::from_str(body.get()).ok()?;
-    to_raw_value(&fields).ok().filter(|unique| unique.get().len() < body.get().len())
+    RawBody::of(&fields).ok().filter(|unique| unique.get().len() < body.get().len())
 }
 
 fn not_an_object(error: serde_json::Error) -> Error {

@@ -5,4 +5,5 @@ pub mod error_code;
 pub mod excerpt;
 pub mod message;
 pub mod message_id;
+pub mod raw_body;
 pub mod request;

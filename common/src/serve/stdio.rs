@@ -180,9 +180,7 @@ struct OutputBuffer {
 
 impl OutputBuffer {
     fn push(&self, message: &Message) {
-        let mut lines = self.lines.lock();
-        serde_json::to_writer(&mut *lines, message).expect("two strings and a body of JSON");
-        lines.push(b'\n');
+        message.write_line(&mut self.lines.lock()).expect("strings can be serialised");
         self.added.notify_one();
     }
 

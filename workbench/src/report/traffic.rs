@@ -96,7 +96,7 @@ impl Traffic {
             self.sent.add(index(message.sent));
         }
         self.volumes[index(message.sent)] += Volume::of(message.body);
-        self.propagation.sent(message.src, message.dest, message.body);
+        self.propagation.sent(message.src, message.dest, message.body.get());
         match message.fate {
             Fate::Delivered { at } => {
                 self.delivered.add(index(at));
@@ -162,7 +162,7 @@ impl Traffic {
                 }
             }
             (_, Endpoint::Node(node)) if self.propagation.values() > 0 => {
-                self.propagation.delivered(message.src, message.body, node, at);
+                self.propagation.delivered(message.src, message.body.get(), node, at);
             }
             _ => {}
         }

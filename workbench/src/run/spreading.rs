@@ -34,10 +34,10 @@ fn slowest(run: &FinishedRun, count: usize) -> Option<Duration> {
     let add = run.info.workload.values()?;
     let (mut propagation, mut values) = (Propagation::new(run.info.nodes.count()), vec![]);
     run.messages(|message| {
-        propagation.sent(message.src, message.dest, message.body);
+        propagation.sent(message.src, message.dest, message.body.get());
         let (Endpoint::Node(node), Some(at)) = (message.dest, message.delivered()) else { return };
         if message.is_between_servers() {
-            propagation.delivered(message.src, message.body, node, at);
+            propagation.delivered(message.src, message.body.get(), node, at);
         } else if let Some(value) = add.value_in(message.body) {
             propagation.broadcast(value, node, at);
             values.push((value, at));

@@ -235,7 +235,7 @@ fn a_malformed_reply_to_a_change_fails_the_run_although_another_node_acknowledge
             if reply.src == "n0" && reply.body.get().contains("reconfigure") =>
         {
             let body = reply.body.get().replace("reconfigure_ok", "add_ok");
-            reply.body = RawValue::from_string(body).unwrap();
+            reply.body = RawValue::from_string(body).unwrap().into();
             Output::Message(reply)
         }
         other => other,

@@ -28,7 +28,7 @@ fn meddling<H: Handler>(
 fn changed(message: &Message, change: impl FnOnce(&mut Value)) -> Message {
     let mut body = serde_json::from_str(message.body.get()).expect("a body is JSON");
     change(&mut body);
-    let body = to_raw_value(&body).expect("it still is");
+    let body = to_raw_value(&body).expect("it still is").into();
     Message { body, ..message.clone() }
 }
 
@@ -119,7 +119,10 @@ pub fn message_ids_beyond_64_bits<H: Handler>() -> Program {
     meddling::<H>(|message, outbox| {
         let id = r#"{"msg_id":-340282366920938463463374607431768211456,"#;
         let body = RawValue::from_string(message.body.get().replacen('{', id, 1));
-        outbox(Output::Message(Message { body: body.expect("it still is JSON"), ..message }));
+        outbox(Output::Message(Message {
+            body: body.expect("it still is JSON").into(),
+            ..message
+        }));
     })
 }
 

@@ -77,8 +77,8 @@ impl Revealed {
     }
 
     fn serve(&mut self, service: Service, src: &str, request: MessageRef, at: Time) {
-        let Some(reply) = self.services.answer(service, src, request.body) else { return };
-        let Ok(reply) = Fields::of(&reply) else {
+        let Some(reply) = self.services.answer(service, src, request.body.get()) else { return };
+        let Ok(reply) = Fields::of_valid(&reply) else {
             return;
         };
         let (table, track) =

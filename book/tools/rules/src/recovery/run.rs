@@ -283,7 +283,7 @@ impl Run<'_> {
         self.last_id += 1;
         self.pending.insert(self.last_id, sent);
         let body = format!(r#"{{{fields},"msg_id":{}}}"#, self.last_id);
-        let body = RawValue::from_string(body).expect("a request is JSON");
+        let body = RawValue::from_string(body).expect("a request is JSON").into();
         self.deliver(&Message { src: "c1".into(), dest: "n0".into(), body }, at_point);
     }
 

@@ -1,7 +1,6 @@
 //! Client connections. Each talks to one node at a time, and has at most one request in flight.
 
 use serde_json::Value as Json;
-use serde_json::value::RawValue;
 use world::compact::{IndexMap, IndexSet};
 
 /// The clients of a run, named `c0`, `c1`, … in the order in which they were opened. Each request
@@ -41,7 +40,7 @@ pub struct Sending {
     /// The ID that the reply must have in `in_reply_to`.
     pub msg_id: u64,
     /// The body, including `msg_id`.
-    pub body: Box<RawValue>,
+    pub body: Box<str>,
 }
 
 impl<P> Clients<P> {
@@ -86,7 +85,7 @@ impl<P> Clients<P> {
         client.last_msg_id += 1;
         let msg_id = client.last_msg_id;
         body["msg_id"] = msg_id.into();
-        let body = serde_json::value::to_raw_value(&body).ok()?;
+        let body = serde_json::to_string(&body).ok()?.into();
         client.awaited = Some((msg_id, purpose));
         Some(Sending { node: client.node, msg_id, body })
     }
@@ -128,7 +127,7 @@ mod tests {
         let mut clients = Clients::new();
         let (c0, c1) = (clients.open(0), clients.open(1));
         let first = clients.request(c0, json!({"type": "read"}), "first").unwrap();
-        assert_eq!(first.body.get(), r#"{"msg_id":1,"type":"read"}"#);
+        assert_eq!(&*first.body, r#"{"msg_id":1,"type":"read"}"#);
         assert_eq!(clients.answer(c0, 9), Answer::Unexpected);
         assert_eq!(clients.answer(c1, 1), Answer::Unexpected, "somebody else asked that");
         assert_eq!(clients.answer(c0, 1), Answer::Awaited("first"));

@@ -46,14 +46,13 @@ impl PollDetector {
             return false;
         }
 
-        let key = Fields::of(&request.body).ok().and_then(|fields| fields.text("key"));
+        let key = Fields::of_valid(&request.body).ok().and_then(|fields| fields.text("key"));
         !self.asked.insert((request.src, request.dest, key.unwrap_or_default().to_owned()))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::value::RawValue;
     use world::network::Disposition;
     use world::service::Service;
 
@@ -65,7 +64,7 @@ mod tests {
     fn polls(detector: &mut PollDetector, keys: &[u64], now: Instant) -> Vec<bool> {
         let (src, dest) = (Endpoint::Node(0), Endpoint::Service(Service::LinKv));
         let is_poll = |key| {
-            let body = RawValue::from_string(format!(r#"{{"type":"read","key":{key}}}"#)).unwrap();
+            let body = format!(r#"{{"type":"read","key":{key}}}"#).into();
             let disposition = Disposition::Carried;
             let request = Envelope { id: 0, src, dest, body, sent: now, due: now, disposition };
             detector.is_poll(&request, now, MAX_CALLS)

@@ -32,7 +32,12 @@ impl<'a> Fields<'a> {
 
     /// Like [`Fields::read`], but faster, because the text is known to be valid JSON.
     pub fn of(object: &'a RawValue) -> Result<Fields<'a>, String> {
-        Fields::of_plain(object.get()).map_or_else(|| Fields::read(object.get()), Ok)
+        Fields::of_valid(object.get())
+    }
+
+    /// Like [`Fields::of`], for text that must be valid JSON, such as the body of a message in flight.
+    pub fn of_valid(object: &'a str) -> Result<Fields<'a>, String> {
+        Fields::of_plain(object).map_or_else(|| Fields::read(object), Ok)
     }
 
     /// The fast path of `Fields::of`. Returns `None` if there are spaces between fields, or escapes in their names.
@@ -106,7 +111,7 @@ impl<'a> Fields<'a> {
 }
 
 pub(crate) fn raw(text: &str) -> &RawValue {
-    serde_json::from_str(text).expect("the value of a field is JSON")
+    serde_json::from_str(text).expect("a body, or the value of a field, is JSON")
 }
 
 /// The contents of a JSON string, or `None` if `text` is another kind of value.

@@ -1,6 +1,5 @@
 //! A message in flight, and what the network does to it.
 
-use serde_json::value::RawValue;
 use tokio::time::Instant;
 
 use crate::endpoint::Endpoint;
@@ -16,8 +15,8 @@ pub struct Envelope {
     pub src: Endpoint,
     /// Who receives it.
     pub dest: Endpoint,
-    /// The body, exactly as its sender wrote it.
-    pub body: Box<RawValue>,
+    /// The body, exactly as its sender wrote it. It is valid JSON, but not a `RawValue`, because making one would parse it.
+    pub body: Box<str>,
     /// When it was sent.
     pub sent: Instant,
     /// When it arrives, unless a partition blocks it at that moment.
@@ -47,6 +46,6 @@ impl Envelope {
     pub fn in_words(&self, nodes: &NodeNames) -> String {
         let Envelope { id, src, dest, body, .. } = self;
         let [src, dest] = [src, dest].map(|end| nodes.of_endpoint(*end));
-        format!("#{id} {src} -> {dest} {}", excerpt(body.get()))
+        format!("#{id} {src} -> {dest} {}", excerpt(body.as_bytes()))
     }
 }

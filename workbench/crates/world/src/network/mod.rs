@@ -43,7 +43,6 @@ use std::time::Duration;
 pub use conditions::{Conditions, Distribution};
 pub use envelope::{Disposition, Envelope};
 pub use flags::NetworkFlags;
-use serde_json::value::RawValue;
 use tokio::time::Instant;
 
 use crate::compact::{CollectCompact, IndexMap};
@@ -160,7 +159,7 @@ impl Network {
         &mut self,
         src: Endpoint,
         dest: Endpoint,
-        body: Box<RawValue>,
+        body: Box<str>,
         now: Instant,
     ) -> (Envelope, Option<Envelope>) {
         let id = self.next_id;

@@ -19,7 +19,7 @@ fn network(conditions: Conditions) -> Network {
 }
 
 fn send(network: &mut Network, dest: usize, now: Instant) -> (Envelope, Option<Envelope>) {
-    let body = serde_json::value::to_raw_value(&()).unwrap();
+    let body = Box::<str>::from("null");
     network.send(Endpoint::Node(0), Endpoint::Node(dest), body, now)
 }
 
@@ -61,7 +61,7 @@ fn messages_of_clients_have_no_latency_loss_or_duplicates() {
     let latency = Duration::from_millis(100);
     let conditions = Conditions { latency, loss: 1.0, duplicate: 1.0, ..FAULTLESS };
     let mut network = network(conditions);
-    let (now, body) = (Instant::now(), serde_json::value::to_raw_value(&()).unwrap());
+    let (now, body) = (Instant::now(), Box::<str>::from("null"));
     let (envelope, duplicate) = network.send(Endpoint::Client(0), Endpoint::Node(1), body, now);
     assert_eq!((envelope.due, envelope.disposition), (now, Disposition::Carried));
     assert!(duplicate.is_none());
@@ -81,7 +81,7 @@ fn a_service_is_reached_as_a_node_is_and_never_cut_off() {
     let (now, service) = (Instant::now(), Endpoint::Service(Service::SeqKv));
     for node in (0..5).map(Endpoint::Node) {
         for (src, dest) in [(node, service), (service, node)] {
-            let body = serde_json::value::to_raw_value(&()).unwrap();
+            let body = Box::<str>::from("null");
             let (envelope, duplicate) = network.send(src, dest, body, now);
             assert!(envelope.is_between_servers());
             assert_eq!(envelope.due, now + latency);

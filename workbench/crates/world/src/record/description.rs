@@ -12,7 +12,7 @@ use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value as Json, json};
 
 use crate::endpoint::Endpoint;
-use crate::json::fields::Fields;
+use crate::json::fields::{Fields, raw};
 use crate::network::Envelope;
 
 /// Describes a message, given its body as JSON text. Returns `None` if the body needs no description.
@@ -25,13 +25,13 @@ pub fn described(describe: Describe, envelope: &Envelope) -> Option<Box<RawValue
 }
 
 /// Calls `describe` on `body`. If the result omits `type`, `msg_id` or `in_reply_to`, copies that field from `body`.
-fn complete_description(describe: Describe, body: &RawValue) -> Option<Json> {
-    let panicked = |_| Some(json!({"error": "describe panicked", "body": body}));
-    let mut described = match catch_unwind(|| describe(body.get())).unwrap_or_else(panicked)? {
+fn complete_description(describe: Describe, body: &str) -> Option<Json> {
+    let panicked = |_| Some(json!({"error": "describe panicked", "body": raw(body)}));
+    let mut described = match catch_unwind(|| describe(body)).unwrap_or_else(panicked)? {
         Json::Object(fields) => fields,
         other => [("description".to_owned(), other)].into_iter().collect(),
     };
-    let fields = Fields::of(body).ok()?;
+    let fields = Fields::of_valid(body).ok()?;
     for name in ["type", "msg_id", "in_reply_to"] {
         if let Some(value) = fields.text(name).and_then(|text| text.parse::<Json>().ok()) {
             described.entry(name).or_insert(value);

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::io::{self, BufRead, Write};
 
 use serde::{Deserialize, Serialize};
+use serde_json::ser::{Formatter, Serializer};
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 
@@ -243,7 +244,7 @@ impl Journal {
     }
 
     fn hold(&mut self, envelope: Envelope, fate: Fate<Instant>) {
-        self.held_bytes += envelope.body.get().len();
+        self.held_bytes += envelope.body.len();
         if self.held_bytes <= Journal::MAX_HELD_BYTES {
             self.held.push((envelope, fate));
         } else {
@@ -296,7 +297,9 @@ impl Journal {
             ..journal_line(envelope, fate, nodes, origin)
         };
         self.line.clear();
-        let encoded = serde_json::to_writer(&mut self.line, &line).map_err(io::Error::from);
+        let with_body = WithBody(Some(&envelope.body));
+        let mut serializer = Serializer::with_formatter(&mut self.line, with_body);
+        let encoded = line.serialize(&mut serializer).map_err(io::Error::from);
         self.line.push(b'\n');
 
         if let Err(failure) = encoded.and_then(|()| out.write_all(&self.line)) {
@@ -305,7 +308,17 @@ impl Journal {
     }
 }
 
-/// The line that records a message and its fate, with times measured from `origin`.
+/// Writes a message's body in place of a line's first raw value. Making a `RawValue` of the body would parse it.
+struct WithBody<'a>(Option<&'a str>);
+
+impl Formatter for WithBody<'_> {
+    fn write_raw_fragment<W: Write + ?Sized>(&mut self, out: &mut W, raw: &str) -> io::Result<()> {
+        out.write_all(self.0.take().unwrap_or(raw).as_bytes())
+    }
+}
+
+/// The line that records a message and its fate, with times measured from `origin`. Its body is a placeholder, which
+/// [`WithBody`] replaces.
 fn journal_line<'a>(
     envelope: &'a Envelope,
     fate: Fate<Instant>,
@@ -323,7 +336,7 @@ fn journal_line<'a>(
         lost: None,
         missed: None,
         duplicate: envelope.disposition == Disposition::Duplicate,
-        body: &envelope.body,
+        body: RawValue::NULL,
         description: None,
         queued: None,
     };

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use fixedbitset::FixedBitSet;
-use serde_json::value::RawValue;
 
 use crate::endpoint::Endpoint;
 use crate::record::receipts::{Receipt, Receipts, rejected_id};
@@ -14,6 +13,8 @@ use crate::time::Time;
 ///
 /// A node has a value once it receives a message that carries the value, whether from a client,
 /// another node or a service. Another node's request doesn't count if it is answered with a definite error.
+///
+/// Every body that the methods take must be valid JSON.
 #[derive(Debug, Clone, Default)]
 pub struct Propagation {
     values: Vec<Coverage>,
@@ -57,7 +58,7 @@ impl Propagation {
 
     /// Records that a message from another node or from a service was delivered to `node`. The node can still reject
     /// the message with a reply to `src`.
-    pub fn delivered(&mut self, src: Endpoint, body: &RawValue, node: usize, time: Time) {
+    pub fn delivered(&mut self, src: Endpoint, body: &str, node: usize, time: Time) {
         if !self.lacks_any(node) && !self.receipts[node].has_rejected {
             return;
         }
@@ -68,7 +69,7 @@ impl Propagation {
     }
 
     /// Records that a message was sent. If it rejects another node's request, that request no longer counts.
-    pub fn sent(&mut self, src: Endpoint, dest: Endpoint, body: &RawValue) {
+    pub fn sent(&mut self, src: Endpoint, dest: Endpoint, body: &str) {
         if !self.values.is_empty()
             && let (Endpoint::Node(node), Endpoint::Node(_)) = (src, dest)
             && let Some(msg_id) = rejected_id(body)
@@ -103,7 +104,7 @@ impl Propagation {
     }
 
     /// Records that the partition with the number `partition` dropped a message.
-    pub fn dropped(&mut self, body: &RawValue, partition: usize) {
+    pub fn dropped(&mut self, body: &str, partition: usize) {
         let count = self.values.len();
         if count == 0 {
             return;
@@ -174,7 +175,6 @@ impl Propagation {
 #[cfg(test)]
 mod tests {
     use serde_json::json;
-    use serde_json::value::to_raw_value;
 
     use super::*;
 
@@ -184,7 +184,7 @@ mod tests {
 
     #[test]
     fn a_value_is_complete_when_the_last_node_gets_it() {
-        let copy = to_raw_value(&json!({"message": 0})).unwrap();
+        let copy = json!({"message": 0}).to_string();
         let mut propagation = Propagation::new(3);
         propagation.broadcast(0, 1, at(10));
         propagation.delivered(Endpoint::Node(0), &copy, 0, at(11));
@@ -210,10 +210,9 @@ mod tests {
     #[test]
     fn a_copy_does_not_count_if_it_gets_a_definite_error() {
         let [n0, n1] = [0, 1].map(Endpoint::Node);
-        let copy = |id| to_raw_value(&json!({"message": 0, "msg_id": id})).unwrap();
-        let error = |id, code| {
-            to_raw_value(&json!({"type": "error", "code": code, "in_reply_to": id})).unwrap()
-        };
+        let copy = |id| json!({"message": 0, "msg_id": id}).to_string();
+        let error =
+            |id, code| json!({"type": "error", "code": code, "in_reply_to": id}).to_string();
         let mut propagation = Propagation::new(2);
         propagation.broadcast(0, 0, at(0));
         propagation.delivered(n0, &copy(1), 1, at(10));
@@ -233,7 +232,7 @@ mod tests {
 
     #[test]
     fn a_dropped_value_counts_as_recovered_if_all_nodes_get_it_before_the_heal() {
-        let copy = |value| to_raw_value(&json!({"message": value})).unwrap();
+        let copy = |value| json!({"message": value}).to_string();
         let mut propagation = Propagation::new(2);
         for value in 0..3 {
             propagation.broadcast(value, 0, at(1));

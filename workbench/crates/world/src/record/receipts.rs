@@ -1,7 +1,5 @@
 //! Remembers which request brought a value to a node, because the node may still reject that request.
 
-use serde_json::value::RawValue;
-
 use crate::endpoint::Endpoint;
 use crate::error_code::ErrorCode;
 use crate::json::fields::Fields;
@@ -54,13 +52,13 @@ impl Receipts {
 }
 
 /// If `body` is a definite error, returns the `msg_id` of the request that it rejects.
-pub(super) fn rejected_id(body: &RawValue) -> Option<usize> {
+pub(super) fn rejected_id(body: &str) -> Option<usize> {
     const ERROR: &str = "\"error\"";
     // Searching is much faster than parsing, and few messages are errors.
-    if !body.get().contains(ERROR) {
+    if !body.contains(ERROR) {
         return None;
     }
-    let fields = Fields::of(body).ok().filter(|fields| fields.text("type") == Some(ERROR))?;
+    let fields = Fields::of_valid(body).ok().filter(|fields| fields.text("type") == Some(ERROR))?;
     let code: u32 = fields.text("code")?.parse().ok()?;
     fields.text("in_reply_to")?.parse().ok().filter(|_| ErrorCode::from(code).is_definite())
 }

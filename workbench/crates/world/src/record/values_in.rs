@@ -15,18 +15,19 @@ use crate::json::tokens::{number_and_comma, token_length};
 /// and a token that starts with a digit is a number. Escapes in field names are not decoded.
 pub fn values_in(body: &RawValue) -> Vec<usize> {
     let mut found = vec![];
-    find_values(body, &mut found);
+    find_values(body.get(), &mut found);
     found
 }
 
-/// Like [`values_in`], but reuses the buffer `found`. Returns the message's `msg_id`, unless it is an error.
-pub(super) fn find_values(body: &RawValue, found: &mut Vec<usize>) -> Option<usize> {
+/// Like [`values_in`], but reuses the buffer `found`. `body` must be valid JSON. Returns the message's `msg_id`, unless
+/// it is an error.
+pub(super) fn find_values(body: &str, found: &mut Vec<usize>) -> Option<usize> {
     found.clear();
     let mut msg_id = None;
     let mut depth = 0;
     // The name of the top-level field that is being read.
     let mut field: &[u8] = b"";
-    let mut rest = body.get().as_bytes();
+    let mut rest = body.as_bytes();
     while let Some(&first) = rest.first() {
         // A fast path, because most of what nodes send is lists of numbers.
         if depth > 1

@@ -12,7 +12,7 @@ mod seq_kv;
 use std::fmt;
 
 use serde::Serialize;
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::RawValue;
 
 use self::key_writes::KeyWrites;
 use self::lin_kv::LinKv;
@@ -139,15 +139,10 @@ impl Services {
         self.states.get(&service).map_or(vec![], |state| state.values(key))
     }
 
-    /// Applies a request from `src`, and returns the body of the reply. Returns `None` if the
+    /// Applies a request from `src`, which must be valid JSON, and returns the body of the reply. Returns `None` if the
     /// `type` is missing or unknown. A request without `msg_id` gets a reply too.
-    pub fn answer(
-        &mut self,
-        service: Service,
-        src: &str,
-        request: &RawValue,
-    ) -> Option<Box<RawValue>> {
-        let request = Fields::of(request).ok()?;
+    pub fn answer(&mut self, service: Service, src: &str, request: &str) -> Option<Box<str>> {
+        let request = Fields::of_valid(request).ok()?;
         let state = self.states.get_mut(&service)?;
         let others = self.keys - state.keys();
         let reply = state.answer(src, &request)?;
@@ -157,7 +152,8 @@ impl Services {
         }
         let has_failed = matches!(reply, Reply::Error { code: ErrorCode::PreconditionFailed, .. });
         self.failed_comparisons += usize::from(has_failed);
-        to_raw_value(&ReplyBody { reply, in_reply_to: request.get("msg_id") }).ok()
+        let reply = ReplyBody { reply, in_reply_to: request.get("msg_id") };
+        Some(serde_json::to_string(&reply).ok()?.into())
     }
 }
 
@@ -166,8 +162,7 @@ mod tests {
     use super::*;
 
     fn answer(services: &mut Services, service: Service, request: &str) -> Option<String> {
-        let request = RawValue::from_string(request.to_owned()).unwrap();
-        services.answer(service, "n0", &request).map(|reply| reply.get().to_owned())
+        services.answer(service, "n0", request).map(String::from)
     }
 
     #[test]

@@ -351,7 +351,7 @@ impl Processes {
         let Envelope { id, src, dest, body, .. } = envelope;
         let is_from_client = src.is_client();
         let [src, dest] = [src, dest].map(|end| self.names.of_endpoint(end));
-        let mut line = String::with_capacity(body.get().len() + 64);
+        let mut line = String::with_capacity(body.len() + 64);
         // Names need no JSON escaping, and writing to a String cannot fail.
         let _ = writeln!(line, r#"{{"id":{id},"src":"{src}","dest":"{dest}","body":{body}}}"#);
         self.activity.lock().delivered(node, id);

@@ -1,7 +1,7 @@
 //! Parses a node's stdout into messages, and reports invalid lines.
 
-use common::{Lines, Message, excerpt, excerpt_of};
-use serde_json::value::{RawValue, to_raw_value};
+use common::{Lines, Message, RawBody, excerpt, excerpt_of};
+use serde_json::value::RawValue;
 use tokio::io::AsyncRead;
 use world::json::fields::{Fields, in_words, is_whole_number, string};
 use world::record::activity::without_colours;
@@ -106,9 +106,9 @@ fn message(value: &RawValue) -> Result<(Message, Option<String>), String> {
     }
     let body_fields = Fields::of(body).map_err(not_json)?;
     let (body, repeated) = match body_fields.repeated() {
-        None => (body.to_owned(), repeated),
+        None => (body.to_owned().into(), repeated),
         Some(name) => {
-            let body = to_raw_value(&body_fields).map_err(|error| error.to_string())?;
+            let body = RawBody::of(&body_fields).map_err(|error| error.to_string())?;
             (body, Some(given_twice(name, "its body")))
         }
     };

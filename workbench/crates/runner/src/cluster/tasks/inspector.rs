@@ -150,7 +150,8 @@ impl Inspector {
         let probe_all = || {
             let reply = |body: &RawValue| {
                 let (src, dest) = (PROBING_CLIENT.to_owned(), subject.name.clone());
-                let reply = subject.host.probe(&Message { src, dest, body: body.to_owned() })?;
+                let body = body.to_owned().into();
+                let reply = subject.host.probe(&Message { src, dest, body })?;
                 Some(Box::<str>::from(reply.body))
             };
             let replies: Option<Vec<_>> = requests.iter().map(|body| reply(body)).collect();

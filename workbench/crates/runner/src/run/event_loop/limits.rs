@@ -24,7 +24,7 @@ impl EventLoop<'_> {
             self.message_limits.asked(self.services.keys());
             self.cluster.allow_at_once(self.message_limits.max_at_once() as usize);
         } else {
-            self.traffic.add(envelope.src, envelope.body.get().len() as u64);
+            self.traffic.add(envelope.src, envelope.body.len() as u64);
         }
     }
 

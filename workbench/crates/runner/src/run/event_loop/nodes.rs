@@ -27,7 +27,7 @@ impl EventLoop<'_> {
                     (Some(src), Some(dest)) => {
                         self.nodes[node].has_contacted_peer |= matches!(dest, Endpoint::Node(_));
                         self.cluster.recycle([message.src, message.dest]);
-                        self.send(src, dest, message.body);
+                        self.send(src, dest, message.body.into());
                     }
                     (src, _) => {
                         let (role, name) = match src {

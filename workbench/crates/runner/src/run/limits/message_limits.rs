@@ -98,7 +98,7 @@ impl MessageLimits {
         let body = self.describe.and_then(|describe| described(describe, envelope));
         body.map_or_else(
             || envelope.in_words(&self.nodes),
-            |body| Envelope { body, ..envelope.clone() }.in_words(&self.nodes),
+            |body| Envelope { body: body.into(), ..envelope.clone() }.in_words(&self.nodes),
         )
     }
 
@@ -142,7 +142,7 @@ impl MessageLimits {
         } else {
             return None;
         };
-        let is_reply = is_reply(envelope.body.get());
+        let is_reply = is_reply(&envelope.body);
         self.excess += 1;
         self.replies += usize::from(is_reply);
         let requests = self.excess - self.replies;
@@ -160,7 +160,7 @@ impl MessageLimits {
 
     /// Counts a delayed message. Returns the excess if too many bytes are in flight.
     pub fn under_way(&mut self, envelope: &Envelope) -> Option<Excess> {
-        self.under_way += envelope.body.get().len();
+        self.under_way += envelope.body.len();
         (self.under_way > MessageLimits::MAX_BYTES_IN_FLIGHT).then(|| {
             let count = StormCount::BytesInFlight(MessageLimits::MAX_BYTES_IN_FLIGHT);
             Excess { count, sample: vec![self.example(envelope)] }
@@ -169,13 +169,12 @@ impl MessageLimits {
 
     /// Records that a delayed message is no longer in flight.
     pub fn arrived(&mut self, envelope: &Envelope) {
-        self.under_way -= envelope.body.get().len();
+        self.under_way -= envelope.body.len();
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::value::RawValue;
     use world::endpoint::Endpoint;
     use world::network::Disposition;
 
@@ -183,7 +182,7 @@ mod tests {
 
     fn envelope(body: &str) -> Envelope {
         let (src, dest) = (Endpoint::Node(0), Endpoint::Node(1));
-        let body = RawValue::from_string(body.into()).unwrap();
+        let body = body.into();
         let now = Instant::now();
         Envelope { id: 0, src, dest, body, sent: now, due: now, disposition: Disposition::Carried }
     }

@@ -87,7 +87,7 @@ impl TrafficLimits {
             self.requests_in_second = 0;
             self.late_replies_before_second = late_replies;
         }
-        let bytes = envelope.body.get().len() as u64;
+        let bytes = envelope.body.len() as u64;
         if envelope.src.is_client() {
             self.client_bytes += bytes;
             self.requests_in_second += 1;
@@ -113,7 +113,7 @@ impl TrafficLimits {
     #[cold]
     fn too_large(&self, envelope: &Envelope) -> Runaway {
         let [src, dest] = [envelope.src, envelope.dest].map(|end| self.nodes.of_endpoint(end));
-        let body = envelope.body.get();
+        let body = &*envelope.body;
         let what = format!(
             "a message has grown too large: {src} sent {} to {dest}",
             size(body.len() as u64)
@@ -140,13 +140,12 @@ impl TrafficLimits {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::value::to_raw_value;
     use world::network::Disposition;
 
     use super::*;
 
     fn message(src: Endpoint, bytes: usize) -> Envelope {
-        let body = to_raw_value(&"x".repeat(bytes - 2)).unwrap();
+        let body = format!(r#""{}""#, "x".repeat(bytes - 2)).into();
         let (dest, now) = (Endpoint::Node(0), Instant::now());
         Envelope { id: 0, src, dest, body, sent: now, due: now, disposition: Disposition::Carried }
     }
