@@ -28,8 +28,10 @@ impl Renderer for Pages {
         context.config.book.src = context.config.build.build_dir.clone();
         context.book.for_each_chapter_mut(|chapter| remove_next_link(&mut chapter.content));
         workbench_docs::append(&mut context.book, &source)?;
+        context.book.for_each_chapter_mut(|chapter| {
+            chapter.content = search_index::hide_folds(&chapter.content);
+        });
         HtmlHandlebars::new().render(&context)?;
-        search_index::omit_folds(&context)?;
         for file in files(&source)?.iter().filter(|file| file.extension() != Some("md".as_ref())) {
             let copy = context.destination.join(file.strip_prefix(&source)?);
             fs::create_dir_all(copy.with_file_name(""))?;
@@ -41,7 +43,7 @@ impl Renderer for Pages {
         // mdBook also writes the first chapter to `index.html`.
         for chapter in chapters.chain([Path::new("index")]) {
             let page = context.destination.join(chapter).with_extension("html");
-            let html = fs::read_to_string(&page)?;
+            let html = search_index::restore_folds(&fs::read_to_string(&page)?);
             fs::write(page, additions::complete(&html, &source, repository.as_deref())?)?;
         }
         Ok(())
