@@ -5,9 +5,12 @@ use std::path::Path;
 use std::process::Command;
 use std::{env, fs};
 
+use crate::files::Notation;
 use crate::{ROUNDS, files, histories, porcupine};
 
 const OPERATIONS_PER_KEY: usize = 200;
+
+const IN_EDN: &str = "  the same in Jepsen's EDN";
 
 /// A program's name in the table, its path, and the arguments before the history's path.
 type Checker<'a> = (&'a str, &'a Path, &'a [&'a str]);
@@ -15,10 +18,11 @@ type Checker<'a> = (&'a str, &'a Path, &'a [&'a str]);
 /// Prints a table for valid histories of up to `operations` operations.
 pub fn compare(workbench: &Path, operations: usize) -> Result<(), Box<dyn Error>> {
     let this_program = env::current_exe()?;
-    let file = this_program.with_file_name("history.jsonl");
+    let file = this_program.with_file_name("history");
     print_row(["history", "file", "program", "time", "memory"]);
     for keys in [operations / 10, operations].map(|count| count / OPERATIONS_PER_KEY) {
-        fs::write(&file, files::registers(&histories::keyed(keys, OPERATIONS_PER_KEY)))?;
+        let registers = histories::keyed(keys, OPERATIONS_PER_KEY);
+        fs::write(&file, files::registers(&registers, Notation::Json))?;
         let checkers: [Checker; 2] = [
             ("workbench", workbench, &["check", "--strict-nil"]),
             ("porcupine-rs", &this_program, &["porcupine"]),
@@ -28,14 +32,16 @@ pub fn compare(workbench: &Path, operations: usize) -> Result<(), Box<dyn Error>
             &file,
             &checkers,
         )?;
+        // Only the workbench reads EDN.
+        fs::write(&file, files::registers(&registers, Notation::Edn))?;
+        print_medians(IN_EDN, &file, &checkers[..1])?;
     }
     let count = operations / 10;
-    fs::write(&file, files::transactions(count))?;
-    print_medians(
-        &format!("{count} serial transactions"),
-        &file,
-        &[("workbench", workbench, &["check"])],
-    )?;
+    let checkers: [Checker; 1] = [("workbench", workbench, &["check"])];
+    fs::write(&file, files::transactions(count, Notation::Json))?;
+    print_medians(&format!("{count} serial transactions"), &file, &checkers)?;
+    fs::write(&file, files::transactions(count, Notation::Edn))?;
+    print_medians(IN_EDN, &file, &checkers)?;
     Ok(fs::remove_file(file)?)
 }
 

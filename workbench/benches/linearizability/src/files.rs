@@ -1,4 +1,4 @@
-//! Histories as JSON Lines, with one event per line.
+//! Histories as JSON Lines or in Jepsen's EDN, with one event per line.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -7,7 +7,7 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::histories::EMPTY;
 use crate::linearizability::{Call, CallKind};
@@ -28,9 +28,45 @@ enum Operand {
     Two(usize, usize),
 }
 
+/// How a file writes its events.
+#[derive(Clone, Copy)]
+pub enum Notation {
+    Json,
+    Edn,
+}
+
+impl Notation {
+    /// The line for the event with this index.
+    fn line(self, index: usize, event: &Value) -> String {
+        if let Notation::Json = self {
+            return format!("{event}\n");
+        }
+        let [kind, process, f] = ["type", "process", "f"].map(|name| edn(&event[name]));
+        // Jepsen pairs a register's key with the value.
+        let value = match event.get("key") {
+            Some(key) => edn(&json!([key, event["value"]])),
+            None => edn(&event["value"]),
+        };
+        let time = 1000 * index;
+        format!(
+            "{{:index {index}, :time {time}, :type {kind}, :process {process}, :f {f}, :value {value}}}\n"
+        )
+    }
+}
+
+/// Strings become keywords.
+fn edn(value: &Value) -> String {
+    match value {
+        Value::Null => "nil".to_owned(),
+        Value::String(name) => format!(":{name}"),
+        Value::Array(items) => format!("[{}]", items.iter().map(edn).collect::<Vec<_>>().join(" ")),
+        number => number.to_string(),
+    }
+}
+
 /// One register after the other. Every call must have a known outcome. A call without an effect fails at once.
-pub fn registers(registers: &[Vec<Call>]) -> String {
-    let mut text = String::new();
+pub fn registers(registers: &[Vec<Call>], notation: Notation) -> String {
+    let mut lines = vec![];
     for (key, calls) in registers.iter().enumerate() {
         let (mut events, mut busy_until) = (vec![], BTreeMap::new());
         for call in calls {
@@ -50,12 +86,14 @@ pub fn registers(registers: &[Vec<Call>]) -> String {
             }
         }
         events.sort_by_key(|(time, _)| *time);
-        text.extend(events.iter().map(|(_, event)| format!("{}\n", json!(event))));
+        for (_, event) in events {
+            lines.push(notation.line(lines.len(), &json!(event)));
+        }
     }
-    text
+    lines.concat()
 }
 
-/// Streams a file that [`registers`] has generated, and returns the successful calls of each key.
+/// Streams a JSON file that [`registers`] has generated, and returns the successful calls of each key.
 pub fn read_registers(file: &Path) -> Result<BTreeMap<usize, Vec<Call>>, Box<dyn Error>> {
     let (mut registers, mut starts) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new());
     for (time, line) in BufReader::new(File::open(file)?).lines().enumerate() {
@@ -78,15 +116,15 @@ pub fn read_registers(file: &Path) -> Result<BTreeMap<usize, Vec<Call>>, Box<dyn
 }
 
 /// Ten clients take turns to read a list and append to it. Each list gets 16 elements.
-pub fn transactions(count: usize) -> String {
-    let mut text = String::new();
+pub fn transactions(count: usize, notation: Notation) -> String {
+    let mut lines = vec![];
     for index in 0..count {
         let (key, element) = (index / 16, index % 16);
         for (r#type, list) in [("invoke", None), ("ok", Some(Vec::from_iter(0..element)))] {
             let value = json!([["r", key, list], ["append", key, element]]);
             let event = json!({"process": index % 10, "type": r#type, "f": "txn", "value": value});
-            text += &format!("{event}\n");
+            lines.push(notation.line(lines.len(), &event));
         }
     }
-    text
+    lines.concat()
 }
