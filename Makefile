@@ -43,12 +43,12 @@ book: no_variables
 
 site: book
 	@simulator=$$(sh book/tools/puzzles/simulator.sh) && \
-		$(CARGO) run --package book-puzzles --config .cargo/unoptimised.toml -- --export "$$simulator" book/book
+		$(CARGO) run --package book-puzzles --profile debug -- --export "$$simulator" book/book
 	@echo "The book now has playable puzzles: $(CURDIR)/book/book/index.html"
 
 book-serve:
 	@$(check_variables)
-	@$(CARGO) run --package book-builder --config .cargo/unoptimised.toml -- serve book $(or $(PORT),3000) \
+	@$(CARGO) run --package book-builder --profile debug -- serve book $(or $(PORT),3000) \
 		$(if $(ALLOWED_HOST),--allowed-host "$(ALLOWED_HOST)")
 
 maelstrom: no_variables

@@ -11,7 +11,6 @@ status=0
 tested_stages=''
 # The tests of known-bad nodes that `make test` leaves to `make test-rest`.
 slow_tests=$(cat workbench/scripts/slow-tests.txt)
-unoptimised='--profile dev --config .cargo/unoptimised.toml'
 
 # `command` would also avoid the recursion, but in bash 3.2 its failure ends the script, even before `||`.
 cargo() { env ${CARGO:-cargo} "$@"; }
@@ -69,7 +68,7 @@ END
 # test_packages PACKAGES [TESTED]: runs all tests of the packages, but only the doctests of the packages TESTED.
 test_packages() {
     group_packages "$@"
-    cargo_test "$libraries" --tests $unoptimised
+    cargo_test "$libraries" --tests --profile debug
     # For these stages, `--tests` would also build two test programs that contain no test.
     cargo_test "$stages" --test '*'
     # The tests named PAGE.md come last, because with INSTA_UPDATE, the others can change the pages.
@@ -136,7 +135,7 @@ test_first_pages() {
     cargo build --package workbench --features allocator
     for stage in $top_level_stages; do build_simulation "$stage"; done
     for filter in report::the_verdict start_here::; do
-        cargo_test browser-tests $unoptimised --test browser -- "$filter"
+        cargo_test browser-tests --profile debug --test browser -- "$filter"
     done
 }
 
@@ -148,7 +147,7 @@ test_in_browser() {
     for stage in $tutorial_stages; do
         ! grep -rqsF -e "$stage" workbench/crates/browser-tests/tests || build_simulation "$stage"
     done
-    cargo_test browser-tests $unoptimised
+    cargo_test browser-tests --profile debug
 }
 
 tutorial_stages=$(sh workbench/crates/make/start.sh --stage-packages)

@@ -45,7 +45,7 @@ fn the_workbench_is_optimised_for_a_high_rate_and_beside_simulations() {
     ] {
         folder.shell(&format!("make {typed}")).succeeds();
         let build = folder.called("bin/cargo").expect("a call of cargo");
-        assert_eq!(!build.contains("opt-level=0"), is_optimised, "{typed}: {build}");
+        assert_eq!(!build.contains("--profile debug"), is_optimised, "{typed}: {build}");
     }
 }
 

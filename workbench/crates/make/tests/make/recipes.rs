@@ -57,7 +57,7 @@ fn the_default_workbench_is_not_optimised_but_simulations_are() {
     let simulation = shown(&Build::simulation("echo", Profile::Dev).command(&["--quiet"]));
     assert_contains(&simulation, " rustc --package echo --example simulate-echo --quiet -- ");
     let workbench = shown(&Build::programs(&["workbench"]).command(&[]));
-    assert_contains(&workbench, " --bins --config profile.dev.package.workbench-world.opt-level=0");
+    assert_contains(&workbench, " --bins --profile debug ");
 }
 
 #[test]

@@ -256,7 +256,7 @@ fn make_test_all_omits_readers_stages_and_builds_unit_tests_only_for_stages_that
     folder.shell("make test-all").succeeds();
     let after_stages = "book-runs second-stage workbench --tests -- --skip .md; \
         book-runs second-stage workbench --test book; book-runs common echo second-stage workbench --doc;";
-    let common = "common --tests --profile dev --config .cargo/unoptimised.toml";
+    let common = "common --tests --profile debug";
     assert_eq!(calls(&folder), format!("{common}; echo --test *; {after_stages}"));
     folder.shell("make test-rest").succeeds();
     let slow = "verdict-tests echo second-stage --test all -- after_faults::every_check_finds \

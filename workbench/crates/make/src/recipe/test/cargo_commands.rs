@@ -20,7 +20,7 @@ fn test(packages: &[&str]) -> Command {
 /// Tests `common`, with the libraries that `make run` has built.
 pub(super) fn test_common() -> Command {
     let mut command = test(&["common", "shared-features"]);
-    command.args(["--tests", "--profile", "dev", "--config", ".cargo/unoptimised.toml"]);
+    command.args(["--tests", "--profile", "debug"]);
     command
 }
 
