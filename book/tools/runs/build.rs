@@ -1,16 +1,19 @@
 //! Generates a module for each mutation in mutations.toml and omitted_rules.toml, for each stage of Raft with its unsafe
 //! omissions, for each retry policy and batch interval that the book compares, and for membership change in plain Raft.
 //! Each module is the stage's own source with the change applied, so an edit to a stage either carries over or is noticed.
+//!
+//! It also lists the servers of all stages and solutions.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::Path;
 use std::process::ExitCode;
 
-use mutant::{MUTATIONS, read, with_messages_of, with_modules_inline, write};
+use mutant::{MUTATIONS, ROOT, read, with_messages_of, with_modules_inline, write};
 use mutation::Mutation;
 use serde::Deserialize;
 use workbench_make::own_stage::crate_name;
+use workbench_make::workspace::StageCrate;
 
 mod mutant;
 mod mutation;
@@ -97,6 +100,14 @@ const OMITTED_RULES: &str = "book/tools/runs/omitted_rules.toml";
 
 const UNSAFE_OMISSIONS: &str = "book/tools/runs/unsafe_omissions.toml";
 
+const SOLUTIONS: &str = "book/solutions/index.toml";
+
+#[derive(Deserialize)]
+struct Solution {
+    #[serde(default)]
+    wrong: bool,
+}
+
 /// A way to omit one rule from any stage of Raft.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -124,6 +135,7 @@ struct Omission {
 
 fn main() -> ExitCode {
     let generators = [
+        list_servers,
         generate_mutations,
         generate_omitted_rules,
         generate_unsafe_omissions,
@@ -135,6 +147,37 @@ fn main() -> ExitCode {
         generate_shard_raft_variants,
     ];
     mutant::exit(generators.into_iter().try_for_each(|generate| generate()))
+}
+
+/// The names of the stages, in the order of the course.
+fn stages() -> Result<Vec<String>, String> {
+    let course = read("book/course.toml")?;
+    let steps = course.lines().filter(|line| !line.starts_with('#'));
+    Ok(steps.filter_map(|line| Some(line.split_once(" = ")?.0.to_owned())).collect())
+}
+
+fn list_servers() -> Result<(), String> {
+    let entry =
+        |name: &str, module: &str| format!("({name:?}, Program::of::<{module}::Server>),\n");
+    let mut stage_list = String::new();
+    for stage in stages()? {
+        let package = StageCrate::of_tutorial(Path::new(ROOT), &stage).package;
+        stage_list += &entry(&stage, &crate_name(&package));
+    }
+
+    let solutions: BTreeMap<String, Solution> =
+        toml::from_str(&read(SOLUTIONS)?).map_err(|error| format!("{SOLUTIONS}: {error}"))?;
+    let mut solution_list = String::new();
+    for (name, Solution { wrong }) in solutions {
+        let parent = if wrong { "solutions::wrong" } else { "solutions" };
+        solution_list += &entry(&name, &format!("{parent}::{}", crate_name(&name)));
+    }
+
+    let generated = format!(
+        "/// The stages, in the order of the book.\npub static STAGES: &[Named] = &[\n{stage_list}];\n\
+         /// The solutions in `book/solutions`.\npub static SOLUTIONS: &[Named] = &[\n{solution_list}];\n"
+    );
+    write("servers.rs", &generated)
 }
 
 fn generate_mutations() -> Result<(), String> {
@@ -181,12 +224,10 @@ fn generate_omitted_rules() -> Result<(), String> {
 fn generate_unsafe_omissions() -> Result<(), String> {
     let omissions: BTreeMap<String, UnsafeOmission> = toml::from_str(&read(UNSAFE_OMISSIONS)?)
         .map_err(|error| format!("{UNSAFE_OMISSIONS}: {error}"))?;
-    let course = read("book/course.toml")?;
-    let challenges = course.lines().filter_map(|line| line.split(' ').next());
 
     let mut modules = String::new();
     let mut list = String::new();
-    for stage in challenges.filter(|challenge| challenge.starts_with("raft-")) {
+    for stage in stages()?.iter().filter(|stage| stage.starts_with("raft-")) {
         let module = crate_name(stage);
         let mut source = edited(&format!("book/stages/{stage}/src/lib.rs"), &[])?;
         for (name, UnsafeOmission { breaks, edits }) in &omissions {

@@ -16,7 +16,7 @@ use crate::workspace::{PACKAGE_PREFIX, Solution, Workspace};
 
 const COURSE_FILE: &str = "book/course.toml";
 const CONTENTS_FILE: &str = "book/src/SUMMARY.md";
-const KEYS: [&str; 5] = ["stage", "chapter", "continues", "copies", "part"];
+const KEYS: [&str; 6] = ["stage", "chapter", "continues", "copies", "part", "idea"];
 
 /// The steps of the course, and the reader's stages.
 #[derive(Debug)]
@@ -41,6 +41,8 @@ pub struct CourseStep {
     pub copies: Option<String>,
     /// The title of the part that starts with this step.
     pub part: Option<String>,
+    /// What our stage adds, for the book's map.
+    pub idea: Option<String>,
     /// The path of the page that follows its chapter in the book's contents. That page may have no challenge.
     pub next_page: Option<String>,
 }
@@ -303,7 +305,7 @@ fn parse(text: &str) -> Result<Vec<CourseStep>, String> {
 fn parse_step(challenge: &str, value: &DeValue) -> Option<CourseStep> {
     let fields = KEYS.map(|key| value.get(key)?.get_ref().as_str());
     let are_all_known = fields.iter().flatten().count() == value.as_table()?.len();
-    let [stage, chapter, continues, copies, part] = fields;
+    let [stage, chapter, continues, copies, part, idea] = fields;
     are_all_known.then(|| CourseStep {
         challenge: challenge.to_owned(),
         chapter: format!("book/src/{}.md", chapter.unwrap_or(challenge)),
@@ -311,6 +313,7 @@ fn parse_step(challenge: &str, value: &DeValue) -> Option<CourseStep> {
         continues: continues.map(str::to_owned),
         copies: copies.map(str::to_owned),
         part: part.map(str::to_owned),
+        idea: idea.map(str::to_owned),
         next_page: None,
     })
 }

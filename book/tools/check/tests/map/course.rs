@@ -12,53 +12,6 @@ use workbench_make::workspace::StageCrate;
 
 const ROOT: &str = env!("CARGO_WORKSPACE_DIR");
 
-/// What each stage adds, in words that are few enough for the picture.
-const IDEAS: &[(&str, &str)] = &[
-    ("echo", "requests and replies"),
-    ("unique-ids", "no coordination"),
-    ("broadcast-3a", "a set of values"),
-    ("broadcast-3b", "flooding"),
-    ("broadcast-3c", "retries"),
-    ("broadcast-3d", "a spanning tree"),
-    ("broadcast-3e", "batching"),
-    ("broadcast-overload", "backpressure"),
-    ("counter", "compare-and-set"),
-    ("kafka-5a", "logs and offsets"),
-    ("kafka-5b", "optimistic concurrency"),
-    ("kafka-5c", "a leader for each key"),
-    ("txn-6a", "serial execution"),
-    ("txn-6b", "last-write-wins"),
-    ("txn-6c", "read committed"),
-    ("causal-broadcast", "vector clocks"),
-    ("ids-restart", "incarnation numbers"),
-    ("broadcast-restart", "saves and anti-entropy"),
-    ("kafka-wal", "a write-ahead log"),
-    ("heartbeat", "failure detection"),
-    ("heartbeat-gossip", "heartbeat counters"),
-    ("backup-async", "failover"),
-    ("backup-sync", "in-sync replicas"),
-    ("backup-views", "fencing"),
-    ("quorum", "majorities"),
-    ("paxos", "ballots and promises"),
-    ("raft-election", "terms and votes"),
-    ("raft-replication", "a replicated state"),
-    ("raft-log", "a replicated log"),
-    ("raft-dedup", "deduplication"),
-    ("raft-leadership", "pre-vote, CheckQuorum"),
-    ("raft-reads", "ReadIndex"),
-    ("raft-sessions", "client sessions"),
-    ("raft-snapshots", "log compaction"),
-    ("raft-membership", "joint consensus"),
-    ("shard-routing", "owners and redirects"),
-    ("shard-handover", "epochs"),
-    ("shard-dedup", "exactly-once appends"),
-    ("shard-raft", "replica groups"),
-    ("two-phase-commit", "locks and a coordinator"),
-    ("commit-record", "a replicated decision"),
-    ("percolator", "snapshot isolation"),
-    ("lock", "a custom workload"),
-];
-
 /// A page of the book.
 #[derive(Clone, PartialEq)]
 pub struct Page {
@@ -78,7 +31,7 @@ pub struct Stage {
     pub folder: String,
     /// The baseline of `make diff`, unless the stage starts from an empty server.
     pub previous: Option<String>,
-    pub idea: &'static str,
+    pub idea: String,
     pub chapter: Page,
 }
 
@@ -89,7 +42,7 @@ pub fn parts() -> Vec<Part> {
     let mut parts: Vec<Part> = vec![];
     for step in course.steps() {
         let (page, chapter) = part_and_chapter(step);
-        let stage = Stage::read(&step.challenge, chapter);
+        let stage = Stage::read(step, chapter);
         match parts.last_mut() {
             Some(part) if part.page == page => part.stages.push(stage),
             _ => parts.push(Part { page, stages: vec![stage] }),
@@ -116,9 +69,10 @@ fn part_and_chapter(step: &CourseStep) -> (Page, Page) {
 }
 
 impl Stage {
-    fn read(name: &str, chapter: Page) -> Stage {
-        let Some((_, idea)) = IDEAS.iter().find(|(stage, _)| *stage == name) else {
-            panic!("add {name} to IDEAS in {}", file!());
+    fn read(step: &CourseStep, chapter: Page) -> Stage {
+        let name = &step.challenge;
+        let Some(idea) = step.idea.clone() else {
+            panic!("give {name} an `idea` in book/course.toml");
         };
         let folder = folder_of(name);
         let manifest = Book::here().read(&format!("{folder}/Cargo.toml")).expect(name);

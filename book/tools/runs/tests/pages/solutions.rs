@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use book_runs::intervals;
 use book_runs::make::workspace;
-use book_runs::servers::{SOLUTIONS, named};
+use book_runs::servers::named;
 use book_runs::solutions::{counting_echo, ordered, restarted_ids};
 use common::Handler;
 use workbench::options::Options;
@@ -155,12 +155,10 @@ fn is_txn(name: &str) -> bool {
 }
 
 #[test]
-fn every_solution_is_in_the_index_and_in_the_book_and_is_run() {
+fn every_solution_is_in_the_book_and_is_run() {
     let (workspace, page) = (workspace(), page("solutions"));
-    let indexed = workspace.solutions().expect("an index");
-    assert_eq!(indexed.len(), SOLUTIONS.len());
-    for (name, _) in SOLUTIONS {
-        let solution = indexed.iter().find(|solution| solution.name == *name).expect(name);
+    for solution in workspace.solutions().expect("an index") {
+        let name = &solution.name;
         let source = std::fs::read_to_string(workspace.root().join(&solution.server)).expect(name);
         assert_eq!(source.starts_with("//! Wrong on purpose: "), solution.is_wrong, "{name}");
         assert!(page.contains(&format!("| `{name}` |")), "the book does not list {name}");
