@@ -2,6 +2,7 @@
 # `make test` itself is in workbench/crates/make/src/recipe/test.
 #
 #     sh workbench/scripts/test.sh changed [COMMIT] | all | rest | browser | first-pages | without-interception
+#     sh workbench/scripts/test.sh only --test PROGRAM [ARGUMENT...]
 #
 # Lists of packages and flags are split into words on purpose. So is CARGO, as in CARGO="cargo +nightly".
 # shellcheck disable=SC2046,SC2086
@@ -41,7 +42,7 @@ group_packages() {
     selected='' libraries='' stages='' others=''
     while read -r package folder; do
         contains "$1" "$package" || continue
-        ! contains "browser-tests benchmark-servers" "$package" || continue
+        ! contains "browser-tests benchmark-instructions benchmark-servers" "$package" || continue
         # Any other top-level crate is a reader's.
         case $folder in */* | common | workbench) ;; *) contains "$tutorial_stages" "$package" || continue ;; esac
         selected="$selected $package"
@@ -77,13 +78,18 @@ test_packages() {
     cargo_test "$selected" --doc
 }
 
-# Simulates as on a system where calls to the C library can't be intercepted. With the same packages as in
-# `test_packages`, cargo builds nothing again.
-test_without_interception() {
+# test_only FLAG...: runs the tests that these flags of `cargo test` select. Cargo's features depend on the packages, so
+# only with the same packages as in `test_packages` does it build nothing again.
+test_only() {
     group_packages "$all_packages"
+    cargo_test "$others" "$@"
+}
+
+# Simulates as on a system where calls to the C library can't be intercepted.
+test_without_interception() {
     export WORKBENCH_NO_INTERCEPTION=1
-    cargo_test "$others" --test all -- standard_library:: outages::statics::
-    cargo_test "$others" --test processes -- without_interception
+    test_only --test all -- standard_library:: outages::statics::
+    test_only --test processes -- without_interception
 }
 
 # Prints the package whose folder most closely encloses a file.
@@ -152,7 +158,7 @@ test_in_browser() {
 
 tutorial_stages=$(sh workbench/crates/make/start.sh --stage-packages)
 top_level_stages=$(printf '%s\n' $tutorial_stages | grep -v '^stage-' || true)
-case $1 in changed | all | rest | without-interception)
+case $1 in changed | all | rest | only | without-interception)
     members=$(tree --depth 0)
     all_packages=$(printf '%s\n' "$members" | cut -d ' ' -f 1)
     ;;
@@ -170,6 +176,7 @@ rest)
     tested_stages=$top_level_stages
     test_packages "$all_packages" "common verdict-tests"
     ;;
+only) shift && test_only "$@" ;;
 browser) test_in_browser ;;
 first-pages) test_first_pages ;;
 without-interception) test_without_interception ;;
