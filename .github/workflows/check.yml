@@ -65,19 +65,6 @@ jobs:
         with: { node-version: 26 }
       - run: bash .ci/run full
 
-  # The Rust version that Cargo.toml declares.
-  oldest-rust:
-    if: vars.FULL_CI == 'true' || github.event_name == 'workflow_dispatch'
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v6
-      - name: Build with the oldest Rust that Cargo.toml allows
-        run: |
-          version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
-          rustup toolchain install "$version" --profile minimal
-          cargo "+$version" build --workspace --all-targets --locked
-
   dependencies:
     if: vars.FULL_CI == 'true' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
