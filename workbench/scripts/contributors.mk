@@ -12,8 +12,8 @@ test-browser: book
 # Selecting an example gives `cargo doc` the same features as clippy, so it doesn't check the dependencies again.
 lint: no_variables
 	$(CARGO) fmt --all --check
-	$(CARGO) clippy --workspace --all-targets -- -D warnings
-	RUSTDOCFLAGS="-D warnings" $(CARGO) doc --workspace --no-deps --lib --bin puzzles --example simulate-echo
+	CARGO_BUILD_WARNINGS=deny $(CARGO) clippy --workspace --all-targets
+	CARGO_BUILD_WARNINGS=deny $(CARGO) doc --workspace --no-deps --lib --bin puzzles --example simulate-echo
 
 bench: no_variables
 	$(CARGO) bench --package benchmark-node
