@@ -165,3 +165,13 @@ fn no_two_types_of_a_crate_have_the_same_name() {
         assert!(seen.len() > 5, "types are found in {src}");
     }
 }
+
+#[test]
+fn the_copies_of_files_from_common_equal_their_originals() {
+    for copy in fs::read_dir(folder("crates/world/from-common")).expect("a folder") {
+        let copy = copy.expect("an entry");
+        let original = folder("../common/src/protocol").join(copy.file_name());
+        let is_equal = fs::read(&original).ok() == fs::read(copy.path()).ok();
+        assert!(is_equal, "copy {} to {}", original.display(), copy.path().display());
+    }
+}
