@@ -8,6 +8,8 @@
 
 #![expect(clippy::print_stdout, reason = "a benchmark speaks to people")]
 
+mod long_history;
+
 use std::fs::{self, File};
 use std::io::BufWriter;
 use std::path::Path;
@@ -18,16 +20,12 @@ use tokio::time::Instant;
 
 use broadcast_3c::Server;
 use runner::cluster::tasks::Program;
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 use workbench::options::Options;
 use workbench::run::check;
 use workbench::simulation::simulate_run;
 use workbench::sweep::{Next, Sweep};
-use world::record::history::{History, Value};
 use world::record::journal::Journal;
-use world::record::recording::Recording;
-use world::record::value_set::ValueSet;
-use world::time::Time;
 
 #[global_allocator]
 static ALLOCATOR: workbench::CountingAllocator = workbench::CountingAllocator;
@@ -149,23 +147,8 @@ fn messages(results: &Path) -> u64 {
 fn long_history() {
     const OPERATIONS: usize = 100_000;
     forget_memory();
-    let mut history = History::new();
-    let mut values = 0;
-    for operation in 0..OPERATIONS {
-        let at = |half: usize| Time::from_millis((2 * operation + half) as i64);
-        let (f, request) = match operation % 10 {
-            0 => ("broadcast", Value::Json(json!(values))),
-            _ => ("read", Value::None),
-        };
-        let id = history.invoke(at(0), 0, 0, f, request, false);
-        values += usize::from(f == "broadcast");
-        let answer = match f {
-            "read" => Value::Set(ValueSet::new((0..values).map(Json::from), values)),
-            _ => Value::None,
-        };
-        history.complete(id, at(1), Ok(answer));
-    }
-    let recording = Recording { history, ..Recording::default() };
+    let recording = long_history::recording(OPERATIONS);
+    let values = OPERATIONS / long_history::OPERATIONS_PER_VALUE;
     let start = Instant::now();
     let verdict = check(&recording, &options("-w broadcast")).verdict;
     let millis = start.elapsed().as_millis();

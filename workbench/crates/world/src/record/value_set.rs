@@ -65,7 +65,8 @@ impl ValueSet {
         ValueSet { issued: FixedBitSet::with_capacity(issued), repeated: vec![], others: vec![] }
     }
 
-    fn insert(&mut self, index: usize) {
+    /// Adds an issued value.
+    pub fn insert(&mut self, index: usize) {
         self.issued.grow(index + 1);
         if self.issued.put(index) {
             self.repeated.push(index);
