@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// The lists, by key. The keys are strings because serde can't read integer keys inside a tagged enum.
+/// The lists, by key. Some stages send them in a tagged enum, where serde can't read integer keys, so the keys are strings.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Lists(BTreeMap<String, Vec<u64>>);
 
