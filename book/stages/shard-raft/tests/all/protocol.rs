@@ -66,7 +66,8 @@ fn a_shard_is_sent_to_each_member_until_one_acknowledges_it() {
 
 #[test]
 fn a_second_copy_of_a_move_gets_the_result_of_the_first() {
-    let submit = r#"{"type":"submit","id":42,"command":{"type":"move","shard":0,"to":"n1a"}}"#;
+    let submit =
+        r#"{"type":"submit","command_id":42,"command":{"type":"move","shard":0,"to":"n1a"}}"#;
     insta::assert_snapshot!(only_member().request("n1a", submit).request("n1a", submit).finish());
 }
 
@@ -74,7 +75,7 @@ fn a_second_copy_of_a_move_gets_the_result_of_the_first() {
 fn an_installed_shard_survives_a_retry_a_second_install_and_a_late_delete() {
     let install = |id: u64| {
         format!(
-            r#"{{"type":"submit","id":{id},"command":{{"type":"install","shard":1,"epoch":1,"data":{{"lists":{{"1":[7]}},"applied":[1]}}}}}}"#
+            r#"{{"type":"submit","command_id":{id},"command":{{"type":"install","shard":1,"epoch":1,"data":{{"lists":{{"1":[7]}},"applied":[1]}}}}}}"#
         )
     };
     let transcript = only_member()
@@ -84,7 +85,7 @@ fn an_installed_shard_survives_a_retry_a_second_install_and_a_late_delete() {
         .request("n1a", &install(43))
         .request(
             "n1a",
-            r#"{"type":"submit","id":44,"command":{"type":"delete","shard":1,"epoch":0}}"#,
+            r#"{"type":"submit","command_id":44,"command":{"type":"delete","shard":1,"epoch":0}}"#,
         )
         .request("c2", r#"{"type":"get","key":1}"#)
         .finish();
@@ -95,7 +96,7 @@ fn an_installed_shard_survives_a_retry_a_second_install_and_a_late_delete() {
 fn a_delete_with_another_epoch_does_not_end_a_handover() {
     let is_sent_after_delete = |epoch: u64| {
         let delete = format!(
-            r#"{{"type":"submit","id":42,"command":{{"type":"delete","shard":0,"epoch":{epoch}}}}}"#
+            r#"{{"type":"submit","command_id":42,"command":{{"type":"delete","shard":0,"epoch":{epoch}}}}}"#
         );
         let transcript = only_member()
             .request("c2", r#"{"type":"move","shard":0,"to":"n1a"}"#)
