@@ -43,7 +43,7 @@ fn workspace() -> Folder {
          [ \"$1$2\" != build--quiet ] || exit ${{NODE:-0}}\n\
          [ \"$1\" != build ] || {{ echo '\"executable\":\"target/debug/x\"'; exit; }}\n\
          case $* in *--list*) printf %s \"${{LISTED-it_works: test}}\"; exit ${{LISTING:-0}};; esac\n\
-         echo \"$*;\" >>\"$0.args\"\ncase $* in *unoptimised*) exit ${{FAIL:-0}};; esac\n",
+         echo \"$*;\" >>\"$0.args\"\ncase $* in *'--profile debug'*) exit ${{FAIL:-0}};; esac\n",
         env!("CARGO")
     );
     folder.program("bin/cargo", &cargo);
@@ -88,7 +88,7 @@ fn make_test_fails_exactly_if_the_assessment_or_a_test_of_the_reader_does() {
     }
 
     folder.simulation("mine");
-    folder.program("bin/cargo", &folder.read("bin/cargo").replace("*unoptimised*", "*mine*"));
+    folder.program("bin/cargo", &folder.read("bin/cargo").replace("*'--profile debug'*", "*mine*"));
     let summary = "  passed   the challenge of mine\n  FAILED   the tests of mine\n";
     assert_contains(&folder.shell("FAIL=101 make test MODULE=mine").fails(), summary);
 }
