@@ -43,7 +43,7 @@ fn workspace() -> Folder {
          [ \"$1$2\" != build--quiet ] || exit ${{NODE:-0}}\n\
          [ \"$1\" != build ] || {{ echo '\"executable\":\"target/debug/x\"'; exit; }}\n\
          case $* in *--list*) printf %s \"${{LISTED-it_works: test}}\"; exit ${{LISTING:-0}};; esac\n\
-         echo \"$*;\" >>\"$0.args\"\ncase $* in *unoptimised*) exit ${{FAIL:-0}};; esac\n",
+         echo \"$*;\" >>\"$0.args\"\ncase $* in *'--profile debug'*) exit ${{FAIL:-0}};; esac\n",
         env!("CARGO")
     );
     folder.program("bin/cargo", &cargo);
@@ -88,7 +88,7 @@ fn make_test_fails_exactly_if_the_assessment_or_a_test_of_the_reader_does() {
     }
 
     folder.simulation("mine");
-    folder.program("bin/cargo", &folder.read("bin/cargo").replace("*unoptimised*", "*mine*"));
+    folder.program("bin/cargo", &folder.read("bin/cargo").replace("*'--profile debug'*", "*mine*"));
     let summary = "  passed   the challenge of mine\n  FAILED   the tests of mine\n";
     assert_contains(&folder.shell("FAIL=101 make test MODULE=mine").fails(), summary);
 }
@@ -256,7 +256,7 @@ fn make_test_all_omits_readers_stages_and_builds_unit_tests_only_for_stages_that
     folder.shell("make test-all").succeeds();
     let after_stages = "book-runs second-stage workbench --tests -- --skip .md; \
         book-runs second-stage workbench --test book; book-runs common echo second-stage workbench --doc;";
-    let common = "common --tests --profile dev --config .cargo/unoptimised.toml";
+    let common = "common --tests --profile debug";
     assert_eq!(calls(&folder), format!("{common}; echo --test *; {after_stages}"));
     folder.shell("make test-rest").succeeds();
     let slow = "verdict-tests echo second-stage --test all -- after_faults::every_check_finds \
