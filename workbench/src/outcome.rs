@@ -21,7 +21,7 @@ pub enum RunOutcome {
     /// The run proves nothing about the nodes.
     Undecided(Doubt),
     /// The run proves that the nodes are wrong.
-    Failed(Fault),
+    Failed(FailureCause),
 }
 
 /// Why a run is undecided.
@@ -35,9 +35,9 @@ pub enum Doubt {
 
 /// How a run has failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Fault {
+pub enum FailureCause {
     /// A check has found a violation.
-    Invalid,
+    Violation,
     /// The nodes ended the run before it could be checked, for example with a crash. An error says how.
     EndedRun,
 }
@@ -48,8 +48,8 @@ impl RunOutcome {
         RunOutcome::Passed,
         RunOutcome::Undecided(Doubt::Unknown),
         RunOutcome::Undecided(Doubt::NoVerdict),
-        RunOutcome::Failed(Fault::Invalid),
-        RunOutcome::Failed(Fault::EndedRun),
+        RunOutcome::Failed(FailureCause::Violation),
+        RunOutcome::Failed(FailureCause::EndedRun),
     ];
 
     /// The outcome of a run that has this `verdict`, or else that the nodes have ended with this `incident`.
@@ -57,10 +57,10 @@ impl RunOutcome {
         use IncidentKind::{Exit, FailedSetUp, NotReading, Runaway, ServiceCall, Storm};
         match (verdict, incident) {
             (Some(Verdict::Valid), _) => RunOutcome::Passed,
-            (Some(Verdict::Invalid), _) => RunOutcome::Failed(Fault::Invalid),
+            (Some(Verdict::Invalid), _) => RunOutcome::Failed(FailureCause::Violation),
             (Some(Verdict::Unknown), _) => RunOutcome::Undecided(Doubt::Unknown),
             (None, Some(Exit | FailedSetUp | NotReading | ServiceCall | Storm)) => {
-                RunOutcome::Failed(Fault::EndedRun)
+                RunOutcome::Failed(FailureCause::EndedRun)
             }
             // Real nodes might have the time or the memory that these nodes were denied.
             (None, Some(Runaway)) => RunOutcome::Undecided(Doubt::NoVerdict),
@@ -92,8 +92,9 @@ impl RunOutcome {
         match self {
             RunOutcome::Passed => Some(Verdict::Valid),
             RunOutcome::Undecided(Doubt::Unknown) => Some(Verdict::Unknown),
-            RunOutcome::Failed(Fault::Invalid) => Some(Verdict::Invalid),
-            RunOutcome::Undecided(Doubt::NoVerdict) | RunOutcome::Failed(Fault::EndedRun) => None,
+            RunOutcome::Failed(FailureCause::Violation) => Some(Verdict::Invalid),
+            RunOutcome::Undecided(Doubt::NoVerdict)
+            | RunOutcome::Failed(FailureCause::EndedRun) => None,
         }
     }
 
@@ -103,8 +104,8 @@ impl RunOutcome {
             RunOutcome::Passed => "valid",
             RunOutcome::Undecided(Doubt::Unknown) => "unknown",
             RunOutcome::Undecided(Doubt::NoVerdict) => "without verdict",
-            RunOutcome::Failed(Fault::Invalid) => "invalid",
-            RunOutcome::Failed(Fault::EndedRun) => "failed early",
+            RunOutcome::Failed(FailureCause::Violation) => "invalid",
+            RunOutcome::Failed(FailureCause::EndedRun) => "failed early",
         }
     }
 
@@ -114,8 +115,8 @@ impl RunOutcome {
             RunOutcome::Passed => "is valid",
             RunOutcome::Undecided(Doubt::Unknown) => "is unknown",
             RunOutcome::Undecided(Doubt::NoVerdict) => "has no verdict",
-            RunOutcome::Failed(Fault::Invalid) => "is invalid",
-            RunOutcome::Failed(Fault::EndedRun) => "failed",
+            RunOutcome::Failed(FailureCause::Violation) => "is invalid",
+            RunOutcome::Failed(FailureCause::EndedRun) => "failed",
         }
     }
 
@@ -171,8 +172,8 @@ impl From<RunOutcome> for StoredOutcome {
             RunOutcome::Passed => StoredOutcome::Valid,
             RunOutcome::Undecided(Doubt::Unknown) => StoredOutcome::Unknown,
             RunOutcome::Undecided(Doubt::NoVerdict) => StoredOutcome::NoVerdict,
-            RunOutcome::Failed(Fault::Invalid) => StoredOutcome::Invalid,
-            RunOutcome::Failed(Fault::EndedRun) => StoredOutcome::Failed,
+            RunOutcome::Failed(FailureCause::Violation) => StoredOutcome::Invalid,
+            RunOutcome::Failed(FailureCause::EndedRun) => StoredOutcome::Failed,
         }
     }
 }
@@ -183,8 +184,8 @@ impl From<StoredOutcome> for RunOutcome {
             StoredOutcome::Valid => RunOutcome::Passed,
             StoredOutcome::Unknown => RunOutcome::Undecided(Doubt::Unknown),
             StoredOutcome::NoVerdict => RunOutcome::Undecided(Doubt::NoVerdict),
-            StoredOutcome::Invalid => RunOutcome::Failed(Fault::Invalid),
-            StoredOutcome::Failed => RunOutcome::Failed(Fault::EndedRun),
+            StoredOutcome::Invalid => RunOutcome::Failed(FailureCause::Violation),
+            StoredOutcome::Failed => RunOutcome::Failed(FailureCause::EndedRun),
         }
     }
 }

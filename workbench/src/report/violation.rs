@@ -15,7 +15,7 @@ use world::time::Time;
 use world::workload::Results;
 use world::workload::explanation::{Cited, ENDS, Explanation, Focus, FocusMessages};
 
-use crate::outcome::{Fault, RunOutcome};
+use crate::outcome::{FailureCause, RunOutcome};
 use crate::output::run_info::RunInfo;
 
 /// An operation with its invocation and its completion, as [`History::pairs`] returns it.
@@ -130,7 +130,8 @@ impl FirstViolation {
         explanation: &Explanation,
     ) -> Option<FirstViolation> {
         let explained = FirstViolation::explained(info, explanation);
-        let Some(results) = results.filter(|_| info.outcome == RunOutcome::Failed(Fault::Invalid))
+        let Some(results) =
+            results.filter(|_| info.outcome == RunOutcome::Failed(FailureCause::Violation))
         else {
             return explained;
         };
