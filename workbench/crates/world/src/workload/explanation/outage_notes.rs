@@ -30,14 +30,18 @@ pub(super) fn describe(
     {
         outages.retain(|outage| outage.meets(at, Time::MAX));
     }
-    let (described, omitted) = choose(&outages, suspects, at);
+    let (mut described, mut omitted) = choose(&outages, suspects, at);
+    if described.len() + omitted.len() <= MAX_DESCRIBED {
+        described.append(&mut omitted);
+    }
+    described.sort_by_key(|outage| (outage.from, natural_order(&outage.node)));
     let mut lines: Vec<String> = described.into_iter().map(Outage::in_words).collect();
     lines.extend_from_slice(notes);
     lines.extend(count(&omitted));
     lines
 }
 
-/// The outages that [`describe`] describes, and those that it only counts.
+/// The outages that [`describe`] describes, and those that it only counts if there are too many.
 pub(super) fn choose<'a>(
     outages: &'a [Outage],
     suspects: &[(String, Time)],
@@ -47,7 +51,7 @@ pub(super) fn choose<'a>(
     let Some(end) = times().max() else { return (vec![], vec![]) };
     let start = times().fold(at, Time::min);
     let relevant = by_relevance(outages, suspects, start, end);
-    let mut described = relevant[..relevant.len().min(MAX_DESCRIBED)].to_vec();
+    let described = relevant[..relevant.len().min(MAX_DESCRIBED)].to_vec();
     // A killed replica can lose data even if no client talked to it. So the summary of omitted outages includes the
     // kills of nodes that aren't suspects.
     let matters = |outage: &&Outage| {
@@ -55,11 +59,7 @@ pub(super) fn choose<'a>(
             || (outage.kind == OutageKind::Killed && (start..=end).contains(&outage.from))
     };
     let omitted = outages.iter().filter(matters).filter(|outage| !described.contains(outage));
-    let mut omitted: Vec<&Outage> = omitted.collect();
-    if described.len() + omitted.len() <= MAX_DESCRIBED {
-        described.append(&mut omitted);
-    }
-    described.sort_by_key(|outage| (outage.from, natural_order(&outage.node)));
+    let omitted = omitted.collect();
     (described, omitted)
 }
 
