@@ -35,7 +35,7 @@ pub(super) fn why_untested(input: &Input) -> Option<&'static str> {
     if kills.iter().any(has_answered_again) {
         return None;
     }
-    Some("no node that had state answered after its restart. Raise --time-limit or --concurrency")
+    Some("no node that had state answered after its restart. Raise --time-limit")
 }
 
 /// The node and the time of each successful reply.

@@ -65,7 +65,7 @@ impl Untested {
             return None;
         }
         let why = restarts::why_untested(input)?;
-        let what = format!("restarts, because {why}, try another seed, or edit a scenario");
+        let what = format!("restarts, because {why}, or try another seed or scenario");
         Some(Untested { finding: Finding::UNTRIED_RESTARTS, what, is_required: input.strict })
     }
 
