@@ -26,17 +26,43 @@ const RUNS_PER_UNDECIDED_RUN: usize = 10;
 /// A share says little about fewer runs, as when a filter selects a single case.
 const MIN_SAMPLE: usize = 30;
 
-static RUNS: AtomicUsize = AtomicUsize::new(0);
-static UNDECIDED_RUNS: AtomicUsize = AtomicUsize::new(0);
+/// Counts the runs of correct servers in the whole sample. It can't be a static, because this program also simulates
+/// nodes, and the simulator would report that they share it.
+#[derive(Default)]
+pub struct RunCounts {
+    runs: AtomicUsize,
+    undecided: AtomicUsize,
+}
+
+impl RunCounts {
+    pub fn add(&self, session: &Session) {
+        self.runs.fetch_add(session.correct_runs, Ordering::Relaxed);
+        self.undecided.fetch_add(session.undecided_runs, Ordering::Relaxed);
+    }
+
+    /// Checks the third claim, after all tests have run. Prints the counts.
+    pub fn are_mostly_decided(&self) -> bool {
+        let runs = self.runs.load(Ordering::Relaxed);
+        let undecided = self.undecided.load(Ordering::Relaxed);
+        if runs < MIN_SAMPLE {
+            return true;
+        }
+        eprintln!("{undecided} of the {runs} runs of correct servers were undecided.");
+        let holds = undecided * RUNS_PER_UNDECIDED_RUN <= runs;
+        if !holds {
+            eprintln!("error: that is more than one in {RUNS_PER_UNDECIDED_RUN}");
+        }
+        holds
+    }
+}
 
 /// Checks the first claim for the `runs` of one command, and counts them for the third.
 pub fn check_not_failed(session: &mut Session, output: &Output, runs: &[Outcome]) {
     let holds = !runs.is_empty() && !runs.iter().any(Outcome::has_failed);
     session.check(NeverBlamesItsOwnActions, holds, output, "a correct server fails");
 
-    let undecided = runs.iter().filter(|run| !run.is("valid")).count();
-    RUNS.fetch_add(runs.len(), Ordering::Relaxed);
-    UNDECIDED_RUNS.fetch_add(undecided, Ordering::Relaxed);
+    session.correct_runs += runs.len();
+    session.undecided_runs += runs.iter().filter(|run| !run.is("valid")).count();
 }
 
 /// The tests of the second claim. The book's stages have tests of their own.
@@ -61,18 +87,4 @@ fn is_valid(case: Case, make_program: &Path) -> Result<(), Failed> {
         session.check(NeverBlamesItsOwnActions, ran.is_valid(), &ran.output, "it isn't valid");
     }
     session.into_result()
-}
-
-/// Checks the third claim, after all tests have run. Prints the counts.
-pub fn are_mostly_decided() -> bool {
-    let (runs, undecided) = (RUNS.load(Ordering::Relaxed), UNDECIDED_RUNS.load(Ordering::Relaxed));
-    if runs < MIN_SAMPLE {
-        return true;
-    }
-    eprintln!("{undecided} of the {runs} runs of correct servers were undecided.");
-    let holds = undecided * RUNS_PER_UNDECIDED_RUN <= runs;
-    if !holds {
-        eprintln!("error: that is more than one in {RUNS_PER_UNDECIDED_RUN}");
-    }
-    holds
 }

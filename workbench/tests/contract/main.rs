@@ -41,9 +41,11 @@ mod subjects;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::ExitCode;
+use std::sync::Arc;
 
 use libtest_mimic::{Arguments, Failed, Trial};
 
+use crate::correct_servers::RunCounts;
 use crate::matrix::{Case, Host};
 use crate::programs::Programs;
 use crate::session::Session;
@@ -84,6 +86,7 @@ fn run_tests() -> ExitCode {
     let small = sample::small(&cases, &pairwise);
     let nightly = sample::nightly(&cases, sandbox::default_seed().parse().expect("a seed"));
     let fixed_seeds = correct_servers::trials(&cases, &make_program);
+    let counts = Arc::new(RunCounts::default());
     let mut cases: Vec<_> = cases.into_iter().enumerate().collect();
     // Real processes take longest, so they start first.
     cases.sort_by_key(|(_, case)| case.host == Host::Simulated);
@@ -95,16 +98,17 @@ fn run_tests() -> ExitCode {
         let prefix = |sample: &BTreeSet<_>, name| if sample.contains(&index) { name } else { "" };
         let prefixes = [prefix(&nightly, "nightly::"), prefix(&pairwise, "pairwise::")];
         let name = prefixes.concat() + &case.name();
-        let trial = Trial::test(name, move || test(case, &make_program));
+        let counts = counts.clone();
+        let trial = Trial::test(name, move || test(case, &make_program, &counts));
         is_listed.then(|| trial.with_ignored_flag(!is_sampled || case.is_skipped()))
     });
     let trials =
         trials.chain(fixed_seeds).chain(coverage::trials()).chain([race::trial()]).collect();
     let status = libtest_mimic::run(&arguments, trials).exit_code();
-    if correct_servers::are_mostly_decided() { status } else { ExitCode::FAILURE }
+    if counts.are_mostly_decided() { status } else { ExitCode::FAILURE }
 }
 
-fn test(case: Case, make_program: &Path) -> Result<(), Failed> {
+fn test(case: Case, make_program: &Path, counts: &RunCounts) -> Result<(), Failed> {
     let mut seed = sandbox::default_seed().parse()?;
     let mut attempts = 1..=ATTEMPTS;
     loop {
@@ -112,6 +116,7 @@ fn test(case: Case, make_program: &Path) -> Result<(), Failed> {
         let is_conclusive = exercise::exercise(&mut session, &mut seed).is_ok();
         // The last violation is the one that made the attempt inconclusive. Timing doesn't excuse the others.
         if is_conclusive || session.violations.len() > 1 || attempts.next() == Some(ATTEMPTS) {
+            counts.add(&session);
             return session.into_result();
         }
     }

@@ -49,12 +49,15 @@ pub struct Session {
     pub case: Case,
     pub sandbox: Sandbox,
     pub violations: Vec<String>,
+    /// How many runs of a correct server were checked, and how many of them were undecided.
+    pub correct_runs: usize,
+    pub undecided_runs: usize,
 }
 
 impl Session {
     pub fn new(case: Case, make_program: &Path) -> Session {
         let sandbox = Sandbox::new(case.subject, &challenge(case), make_program);
-        Session { case, sandbox, violations: vec![] }
+        Session { case, sandbox, violations: vec![], correct_runs: 0, undecided_runs: 0 }
     }
 
     /// Fails if a rule was violated, and then keeps the sandbox.
