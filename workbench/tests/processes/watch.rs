@@ -616,7 +616,7 @@ fn a_challenge_is_met_only_if_no_rule_test_fails() {
     assert_eq!(state["next"], Json::Null);
 
     write_rule_tests(&watch.folder, "(");
-    watch.wait_for("broken");
+    watch.wait_for("none");
     write_rule_tests(&watch.folder, "echo Rules: 1 passed.");
     assert_eq!(watch.wait_for("valid")["next"], "large");
     let stdout = watch.end().stdout;

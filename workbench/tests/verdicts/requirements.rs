@@ -361,7 +361,7 @@ fn all() -> Vec<Requirement> {
     let unreplicated = Program::of::<OneNode<Serial>>;
     let one_key = Program::of::<InLinKv<true>>;
     let challenge = "two-phase-commit";
-    let anomalies = "incompatible-order, lost-update, G0-realtime, G1c, G-single-item, lost-write";
+    let anomalies = "incompatible-order, lost-update, G0, G-single-item, lost-write";
     let nothing_commits = "no-progress, empty-transaction-graph, availability";
     add(challenge, "Transactions are", unreplicated(), anomalies);
     add(challenge, "Every request succeeds", rejects(), nothing_commits);

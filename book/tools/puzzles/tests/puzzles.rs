@@ -43,11 +43,15 @@ fn every_start_is_valid() {
 
 #[test]
 fn every_solution_causes_the_intended_violation() {
+    let mut unintended = vec![];
     for puzzle in puzzles() {
         let LabVerdict { kind, points, .. } = judge(&puzzle.server, &puzzle, &puzzle.solution);
         let is_intended = points.iter().any(|point| point.contains(&puzzle.violation));
-        assert!(kind == "invalid" && is_intended, "{} is {kind}: {points:?}", puzzle.name);
+        if kind != "invalid" || !is_intended {
+            unintended.push(format!("{} is {kind}: {points:?}", puzzle.name));
+        }
     }
+    assert!(unintended.is_empty(), "{unintended:#?}");
 }
 
 #[test]

@@ -200,7 +200,8 @@ impl Solution {
     /// Shrinks the run of `seed`, and returns how many operations remain. Asserts that the shrunk
     /// scenario file fails in the same way.
     fn smallest(&self, seed: u64) -> usize {
-        let shrunk = shrink(Effort::Full, &self.program, &self.options(), seed, |_| true).unwrap();
+        let shrunk = shrink(Effort::Full, &self.program, &self.options(), seed, |_| true);
+        let shrunk = shrunk.unwrap_or_else(|error| panic!("{}, seed {seed}: {error}", self.name()));
         let written = shrunk.options(&self.options(), seed).unwrap();
         let failure = match judge_run(self.program.clone(), &written, shrunk.case.seed) {
             Ok(run) => FailureKind::of(&run.results),
