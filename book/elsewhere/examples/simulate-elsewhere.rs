@@ -1,4 +1,7 @@
-//! The server in virtual time: one run, a sweep, or the smallest run that fails.
+//! A complete workbench that can simulate the server, and knows its workload.
+
+#[path = "../workload.rs"]
+mod workload;
 
 use std::process::ExitCode;
 
@@ -7,5 +10,5 @@ use std::process::ExitCode;
 static ALLOCATOR: workbench::CountingAllocator = workbench::CountingAllocator;
 
 fn main() -> ExitCode {
-    workbench::simulate::<elsewhere::Server>()
+    workbench::simulate_with::<elsewhere::Server, workload::Bank>()
 }

@@ -45,7 +45,7 @@ const STAGE: &str = "A Rust stage, in a clone of the repository";
 #[derive(Args)]
 #[command(override_usage = USAGE, after_help = AFTER_HELP, args_override_self = true, allow_negative_numbers = true)]
 pub struct WatchArguments {
-    /// The name of the stage's folder. If you use --bin, put the program's arguments here instead
+    /// The name of the stage's folder or package. If you use --bin, put the program's arguments here instead
     #[arg(value_name = "STAGE")]
     words: Vec<String>,
 
@@ -176,8 +176,8 @@ impl WatchArguments {
         }
         if !stage_crate(stage).folder.is_dir() {
             return Err(Error::Usage(format!(
-                "there is no folder {stage} here: run watch in the workspace that contains the package \
-                 {stage}, in a folder of the same name. To watch a program in another language, pass it to --bin"
+                "there is no folder {stage} here: run watch in the folder of the package {stage}, or in the \
+                 workspace that has it in a folder of the same name. To watch a program in another language, pass it to --bin"
             )));
         }
         if self.draw && self.challenge.is_none() {

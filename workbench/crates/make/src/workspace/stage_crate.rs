@@ -41,9 +41,13 @@ pub struct StageCrate {
 
 impl StageCrate {
     /// Locates a stage's crate in the workspace `root`. The crate need not exist. A top-level folder takes precedence
-    /// over `book/stages`. `stage` may also be a package name, such as `stage-counter`.
+    /// over `book/stages`. `stage` may also be a package name, such as `stage-counter`. Outside a clone, the crate
+    /// may be `root` itself.
     pub fn find(root: &Path, stage: &str) -> StageCrate {
         let usual = StageCrate::locate(root, stage);
+        if !usual.exists(root) && declared_package(root).as_deref() == Some(stage) {
+            return StageCrate { folder: ".".into(), ..usual };
+        }
         let package = declared_package(&root.join(&usual.folder)).unwrap_or(usual.package);
         StageCrate { package, ..usual }
     }

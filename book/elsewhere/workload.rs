@@ -1,21 +1,7 @@
 //! The workload `bank`: transfers move money between accounts, so every read must find the same total.
 
-use serde::{Deserialize, Serialize};
+use elsewhere::{Request, Response};
 use workbench::custom::{History, Random, Violation, Workload};
-
-#[derive(Serialize, Deserialize)]
-#[serde(tag = "type", rename_all = "snake_case")]
-pub enum Request {
-    Transfer { from: usize, to: usize, amount: i64 },
-    Read,
-}
-
-#[derive(Serialize, Deserialize)]
-#[serde(tag = "type", rename_all = "snake_case")]
-pub enum Response {
-    TransferOk,
-    ReadOk { balances: [i64; 3] },
-}
 
 pub struct Bank;
 
