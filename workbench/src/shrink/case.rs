@@ -36,8 +36,9 @@ pub type Span = Vec<Step>;
 impl Case {
     /// Builds the case for `options` and `seed`. The operations and faults that the seed generates become the scenario.
     pub(super) fn of_seed(options: &Options, seed: u64) -> Result<Case, Error> {
-        let mut options = Options { drawing: Drawing::Off, ..options.for_seed(seed) };
+        let mut options = options.for_seed(seed);
         let scenario = options.whole_plan(seed)?;
+        options.drawing = Drawing::Off;
         // Shrinking removes operations, so the fraction of reads no longer describes the run.
         options.workload_options.read_fraction = None;
         Ok(Case { options, seed, scenario })
