@@ -75,7 +75,7 @@ struct Timeline {
     nodes: usize,
     elapsed: Duration,
     faults: ActiveFaults,
-    /// Whether any node has had time to answer a client.
+    /// Whether all nodes have run at the same time. Until then, a replicated server may have answered no client.
     has_run: bool,
     /// Whether a node was killed after that.
     has_useful_kill: bool,
@@ -109,7 +109,7 @@ impl Timeline {
         if period.is_zero() || stopped == self.nodes {
             return;
         }
-        self.has_run = true;
+        self.has_run |= stopped == 0;
         if stopped > 0 || self.faults.is_split() {
             self.longest_failure = self.longest_failure.max(period);
         }
