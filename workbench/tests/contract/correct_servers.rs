@@ -18,7 +18,7 @@ use crate::sandbox::Output;
 use crate::session::Session;
 use crate::stored::Outcome;
 
-const FIXED_SEED: u64 = 1;
+const FIXED_SEED: u64 = 2;
 
 /// At most one of this many runs may be undecided.
 const RUNS_PER_UNDECIDED_RUN: usize = 10;

@@ -12,13 +12,14 @@ use crate::watch::{Watch, launcher};
 
 crate::tests![a_failure_has_one_explanation];
 
-/// This server keeps its values only in memory, so a kill loses them.
-const SERVER: &str = "forwards";
+/// This server counts its IDs only in memory, so it repeats them after a kill.
+const SERVER: &str = "silent";
 
-const SCENARIO: &str = "workload = 'broadcast'\nnode-count = 1\nsteps = [
-    { at = 0, node = 'n0', op = 'broadcast', value = 0 },
+const SCENARIO: &str = "workload = 'unique-ids'\nnode-count = 1\nsteps = [
+    { at = 0, node = 'n0', op = 'generate' },
     { at = 0.1, kill = 'n0' },
     { at = 0.1, start = 'n0' },
+    { at = 0.2, node = 'n0', op = 'generate' },
 ]";
 
 fn text_of_page(html: &str) -> String {
@@ -27,9 +28,9 @@ fn text_of_page(html: &str) -> String {
 
 fn a_failure_has_one_explanation() {
     // The other commands get the smallest run that `watch` has found.
-    let watch = launcher(SERVER, "-- -w broadcast --node-count 1 --scenario lost.toml").with(
+    let watch = launcher(SERVER, "-- -w unique-ids --node-count 1 --scenario kill.toml").with(
         |command, folder| {
-            fs::write(folder.join("lost.toml"), SCENARIO).expect("a file");
+            fs::write(folder.join("kill.toml"), SCENARIO).expect("a file");
             command
         },
     );
