@@ -21,7 +21,7 @@ pub enum RunOutcome {
     /// The run proves nothing about the nodes.
     Undecided(Doubt),
     /// The run proves that the nodes are wrong.
-    Failed(FailureCause),
+    Failed(Proof),
 }
 
 /// Why a run is undecided.
@@ -33,9 +33,9 @@ pub enum Doubt {
     NoVerdict,
 }
 
-/// How a run has failed.
+/// What proves that the nodes are wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum FailureCause {
+pub enum Proof {
     /// A check has found a violation.
     Violation,
     /// The nodes ended the run before it could be checked, for example with a crash. An error says how.
@@ -48,8 +48,8 @@ impl RunOutcome {
         RunOutcome::Passed,
         RunOutcome::Undecided(Doubt::Unknown),
         RunOutcome::Undecided(Doubt::NoVerdict),
-        RunOutcome::Failed(FailureCause::Violation),
-        RunOutcome::Failed(FailureCause::EndedRun),
+        RunOutcome::Failed(Proof::Violation),
+        RunOutcome::Failed(Proof::EndedRun),
     ];
 
     /// The outcome of a run that has this `verdict`, or else that the nodes have ended with this `incident`.
@@ -57,10 +57,10 @@ impl RunOutcome {
         use IncidentKind::{Exit, FailedSetUp, NotReading, Runaway, ServiceCall, Storm};
         match (verdict, incident) {
             (Some(Verdict::Valid), _) => RunOutcome::Passed,
-            (Some(Verdict::Invalid), _) => RunOutcome::Failed(FailureCause::Violation),
+            (Some(Verdict::Invalid), _) => RunOutcome::Failed(Proof::Violation),
             (Some(Verdict::Unknown), _) => RunOutcome::Undecided(Doubt::Unknown),
             (None, Some(Exit | FailedSetUp | NotReading | ServiceCall | Storm)) => {
-                RunOutcome::Failed(FailureCause::EndedRun)
+                RunOutcome::Failed(Proof::EndedRun)
             }
             // Real nodes might have the time or the memory that these nodes were denied.
             (None, Some(Runaway)) => RunOutcome::Undecided(Doubt::NoVerdict),
@@ -92,9 +92,8 @@ impl RunOutcome {
         match self {
             RunOutcome::Passed => Some(Verdict::Valid),
             RunOutcome::Undecided(Doubt::Unknown) => Some(Verdict::Unknown),
-            RunOutcome::Failed(FailureCause::Violation) => Some(Verdict::Invalid),
-            RunOutcome::Undecided(Doubt::NoVerdict)
-            | RunOutcome::Failed(FailureCause::EndedRun) => None,
+            RunOutcome::Failed(Proof::Violation) => Some(Verdict::Invalid),
+            RunOutcome::Undecided(Doubt::NoVerdict) | RunOutcome::Failed(Proof::EndedRun) => None,
         }
     }
 
@@ -104,8 +103,8 @@ impl RunOutcome {
             RunOutcome::Passed => "valid",
             RunOutcome::Undecided(Doubt::Unknown) => "unknown",
             RunOutcome::Undecided(Doubt::NoVerdict) => "without verdict",
-            RunOutcome::Failed(FailureCause::Violation) => "invalid",
-            RunOutcome::Failed(FailureCause::EndedRun) => "failed early",
+            RunOutcome::Failed(Proof::Violation) => "invalid",
+            RunOutcome::Failed(Proof::EndedRun) => "failed early",
         }
     }
 
@@ -115,8 +114,8 @@ impl RunOutcome {
             RunOutcome::Passed => "is valid",
             RunOutcome::Undecided(Doubt::Unknown) => "is unknown",
             RunOutcome::Undecided(Doubt::NoVerdict) => "has no verdict",
-            RunOutcome::Failed(FailureCause::Violation) => "is invalid",
-            RunOutcome::Failed(FailureCause::EndedRun) => "failed",
+            RunOutcome::Failed(Proof::Violation) => "is invalid",
+            RunOutcome::Failed(Proof::EndedRun) => "failed",
         }
     }
 
@@ -172,8 +171,8 @@ impl From<RunOutcome> for StoredOutcome {
             RunOutcome::Passed => StoredOutcome::Valid,
             RunOutcome::Undecided(Doubt::Unknown) => StoredOutcome::Unknown,
             RunOutcome::Undecided(Doubt::NoVerdict) => StoredOutcome::NoVerdict,
-            RunOutcome::Failed(FailureCause::Violation) => StoredOutcome::Invalid,
-            RunOutcome::Failed(FailureCause::EndedRun) => StoredOutcome::Failed,
+            RunOutcome::Failed(Proof::Violation) => StoredOutcome::Invalid,
+            RunOutcome::Failed(Proof::EndedRun) => StoredOutcome::Failed,
         }
     }
 }
@@ -184,8 +183,8 @@ impl From<StoredOutcome> for RunOutcome {
             StoredOutcome::Valid => RunOutcome::Passed,
             StoredOutcome::Unknown => RunOutcome::Undecided(Doubt::Unknown),
             StoredOutcome::NoVerdict => RunOutcome::Undecided(Doubt::NoVerdict),
-            StoredOutcome::Invalid => RunOutcome::Failed(FailureCause::Violation),
-            StoredOutcome::Failed => RunOutcome::Failed(FailureCause::EndedRun),
+            StoredOutcome::Invalid => RunOutcome::Failed(Proof::Violation),
+            StoredOutcome::Failed => RunOutcome::Failed(Proof::EndedRun),
         }
     }
 }

@@ -5,7 +5,7 @@ use world::checker::Finding;
 
 use super::diagnosis::Diagnosis;
 use crate::checkpoint::{Checkpoint, CheckpointKind};
-use crate::outcome::{Doubt, FailureCause, RunOutcome};
+use crate::outcome::{Doubt, Proof, RunOutcome};
 use crate::output::seed_outcome::SeedOutcome;
 
 pub enum Unmet {
@@ -108,7 +108,7 @@ impl Unmet {
         match self {
             Unmet::Unfinished { outcome, .. } => *outcome,
             Unmet::Run(first) => first.run.outcome,
-            Unmet::BrokenRule(_) => RunOutcome::Failed(FailureCause::Violation),
+            Unmet::BrokenRule(_) => RunOutcome::Failed(Proof::Violation),
             Unmet::NoEvidence(_) | Unmet::UntestedRules(_) => RunOutcome::Undecided(Doubt::Unknown),
             Unmet::RuleTestsDoNotCompile(_) => RunOutcome::Undecided(Doubt::NoVerdict),
         }

@@ -7,7 +7,7 @@ use world::text::joined;
 use world::workload::{ConflictWords, Results};
 
 use crate::options::Options;
-use crate::outcome::{FailureCause, RunOutcome};
+use crate::outcome::{Proof, RunOutcome};
 use crate::run::FinishedRun;
 
 /// The guarantees that are shown for a run without a violation, if its flags ask for them.
@@ -26,7 +26,7 @@ const LISTED: [Guarantee; 10] = [
 
 /// Describes the guarantee that a run has broken. If the run broke none, lists every guarantee that was checked.
 pub fn promise(options: &Options, run: &FinishedRun) -> String {
-    if run.info.outcome == RunOutcome::Failed(FailureCause::EndedRun) {
+    if run.info.outcome == RunOutcome::Failed(Proof::EndedRun) {
         return "No node crashes, hangs or floods the network.".to_owned();
     }
     if let Some(conflict) = run.history.conflict().filter(|_| run.results.is_some()) {

@@ -7,7 +7,7 @@ use world::checker::{Finding, at_points};
 use world::text::counted;
 
 use super::labels::RunMark;
-use crate::outcome::{Doubt, FailureCause, RunOutcome};
+use crate::outcome::{Doubt, Proof, RunOutcome};
 
 /// Faults can keep a correct cluster from serving in many runs, but it must serve in at least one run of this many.
 const RUNS_PER_SERVED_RUN: u64 = 25;
@@ -71,8 +71,8 @@ impl SweepNumbers {
             RunOutcome::Passed => self.valid,
             RunOutcome::Undecided(Doubt::Unknown) => self.unknown,
             RunOutcome::Undecided(Doubt::NoVerdict) => self.no_verdict,
-            RunOutcome::Failed(FailureCause::Violation) => self.invalid,
-            RunOutcome::Failed(FailureCause::EndedRun) => self.failed_early,
+            RunOutcome::Failed(Proof::Violation) => self.invalid,
+            RunOutcome::Failed(Proof::EndedRun) => self.failed_early,
         }
     }
 

@@ -14,7 +14,7 @@ use super::seed_outcome::SeedOutcome;
 use super::stricter::{NotesBySeed, notes_on_seed};
 use super::sweep_numbers::{Spread, SweepNumbers};
 use crate::options::Options;
-use crate::outcome::{Doubt, FailureCause, RunOutcome};
+use crate::outcome::{Doubt, Proof, RunOutcome};
 
 const MAX_LISTED: usize = 3;
 
@@ -154,10 +154,10 @@ impl Tally {
         SweepNumbers {
             runs: self.runs,
             valid: count(RunOutcome::Passed),
-            invalid: count(RunOutcome::Failed(FailureCause::Violation)),
+            invalid: count(RunOutcome::Failed(Proof::Violation)),
             unknown: count(RunOutcome::Undecided(Doubt::Unknown)),
             no_verdict: count(RunOutcome::Undecided(Doubt::NoVerdict)),
-            failed_early: count(RunOutcome::Failed(FailureCause::EndedRun)),
+            failed_early: count(RunOutcome::Failed(Proof::EndedRun)),
             lost: self.lost,
             findings: self.findings.clone(),
             msgs_per_op: Spread::of(&self.msgs_per_op),

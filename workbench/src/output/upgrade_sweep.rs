@@ -8,7 +8,7 @@ use super::format::Format;
 use super::seed_outcome::SeedOutcome;
 use super::tally::Tally;
 use super::upgrade::{finding, incident_in_error, rename, stored_outcome};
-use crate::outcome::{FailureCause, RunOutcome};
+use crate::outcome::{Proof, RunOutcome};
 use crate::store::{RUNS, SWEEP, Store};
 
 /// The contents of `sweep.json`.
@@ -60,7 +60,7 @@ fn sweep_to_v3(store: &Store) -> Result<Json, Error> {
 
     let mut failed_early = 0;
     for run in read_outcomes(store)? {
-        failed_early += u64::from(run?.outcome == RunOutcome::Failed(FailureCause::EndedRun));
+        failed_early += u64::from(run?.outcome == RunOutcome::Failed(Proof::EndedRun));
     }
     sweep["numbers"]["failed-early"] = failed_early.into();
     sweep["numbers"]["no-verdict"] = unchecked.saturating_sub(failed_early).into();

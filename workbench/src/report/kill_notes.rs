@@ -10,7 +10,7 @@
 use super::message_window::{MessageWindow, Window};
 use super::story::{Interruptions, disk_notes};
 use super::violation::FirstViolation;
-use crate::outcome::{FailureCause, RunOutcome};
+use crate::outcome::{Proof, RunOutcome};
 use crate::run::FinishedRun;
 
 const MAX_OUTAGES: usize = 3;
@@ -29,7 +29,7 @@ impl<'a> FinishedRun<'a> {
 
 pub(crate) fn kill_notes(run: &FinishedRun) -> Vec<String> {
     let FinishedRun { info, history, .. } = run;
-    if info.outcome != RunOutcome::Failed(FailureCause::Violation) || info.outages.is_empty() {
+    if info.outcome != RunOutcome::Failed(Proof::Violation) || info.outages.is_empty() {
         return vec![];
     }
     let explanation = run.explain().unwrap_or_default();

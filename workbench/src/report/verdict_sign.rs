@@ -1,6 +1,6 @@
 //! An outcome at a glance: a sign, a word and a colour.
 
-use crate::outcome::{Doubt, FailureCause, RunOutcome};
+use crate::outcome::{Doubt, Proof, RunOutcome};
 
 /// How a page displays an outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,8 +25,8 @@ impl VerdictSign {
             RunOutcome::Passed => ("valid", "✓", "Valid"),
             RunOutcome::Undecided(Doubt::Unknown) => ("unknown", "?", "Unknown"),
             RunOutcome::Undecided(Doubt::NoVerdict) => return VerdictSign::NONE,
-            RunOutcome::Failed(FailureCause::Violation) => ("invalid", "✗", "Invalid"),
-            RunOutcome::Failed(FailureCause::EndedRun) => ("invalid", "✗", "Failed"),
+            RunOutcome::Failed(Proof::Violation) => ("invalid", "✗", "Invalid"),
+            RunOutcome::Failed(Proof::EndedRun) => ("invalid", "✗", "Failed"),
         };
         VerdictSign { class, sign, word }
     }

@@ -15,7 +15,7 @@ use world::time::Time;
 use world::workload::Results;
 use world::workload::explanation::{Cited, ENDS, Explanation, Focus, FocusMessages};
 
-use crate::outcome::{FailureCause, RunOutcome};
+use crate::outcome::{Proof, RunOutcome};
 use crate::output::run_info::RunInfo;
 
 /// An operation with its invocation and its completion, as [`History::pairs`] returns it.
@@ -131,7 +131,7 @@ impl FirstViolation {
     ) -> Option<FirstViolation> {
         let explained = FirstViolation::explained(info, explanation);
         let Some(results) =
-            results.filter(|_| info.outcome == RunOutcome::Failed(FailureCause::Violation))
+            results.filter(|_| info.outcome == RunOutcome::Failed(Proof::Violation))
         else {
             return explained;
         };

@@ -8,7 +8,7 @@ use world::compact::CollectCompact;
 use world::error::Error;
 use world::text::{counted, truncate, wrap};
 
-use crate::outcome::{Doubt, FailureCause, RunOutcome};
+use crate::outcome::{Doubt, Proof, RunOutcome};
 use crate::output::seed_outcome::SeedOutcome;
 
 const MAX_LISTED_SEEDS: usize = 3;
@@ -93,7 +93,7 @@ impl Comparison {
         for (label, outcome) in [
             ("Unknown", RunOutcome::Undecided(Doubt::Unknown)),
             ("Without verdict", RunOutcome::Undecided(Doubt::NoVerdict)),
-            ("Failed early", RunOutcome::Failed(FailureCause::EndedRun)),
+            ("Failed early", RunOutcome::Failed(Proof::EndedRun)),
         ] {
             if self.pairs.iter().flatten().any(|run| run.outcome == outcome) {
                 rows.push((label, self.each(|runs| runs.share(|run| run.outcome == outcome))));

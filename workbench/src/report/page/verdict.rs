@@ -4,7 +4,7 @@ use world::checker::{Finding, Verdict};
 use world::text::{counted, escape_control};
 use world::workload::{Explanation, Results};
 
-use crate::outcome::{Doubt, FailureCause, RunOutcome};
+use crate::outcome::{Doubt, Proof, RunOutcome};
 use crate::output::run_info::RunInfo;
 use crate::output::summary;
 use crate::report::verdict_sign::VerdictSign;
@@ -33,21 +33,16 @@ impl VerdictWords {
                 let success = results.map(|results| results.workload.success(&results.stats));
                 success.unwrap_or_default()
             }
-            RunOutcome::Failed(FailureCause::Violation) => {
-                match violation(info, results, explanation) {
-                    Some(violation) => violation,
-                    None if points.is_empty() => {
-                        "A check failed: results.json says which".to_owned()
-                    }
-                    None => points.remove(0),
-                }
-            }
+            RunOutcome::Failed(Proof::Violation) => match violation(info, results, explanation) {
+                Some(violation) => violation,
+                None if points.is_empty() => "A check failed: results.json says which".to_owned(),
+                None => points.remove(0),
+            },
             RunOutcome::Undecided(Doubt::Unknown) if points.is_empty() => {
                 "The checks were inconclusive".to_owned()
             }
             RunOutcome::Undecided(Doubt::Unknown) => points.remove(0),
-            RunOutcome::Failed(FailureCause::EndedRun)
-            | RunOutcome::Undecided(Doubt::NoVerdict) => {
+            RunOutcome::Failed(Proof::EndedRun) | RunOutcome::Undecided(Doubt::NoVerdict) => {
                 let error = info.error.as_deref().unwrap_or_default();
                 let (first, details) = error.split_once('\n').unwrap_or((error, ""));
                 let details = escape_control(details.trim_matches('\n')).into_owned();

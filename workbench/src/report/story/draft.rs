@@ -30,7 +30,7 @@ use super::messages::{self, MAX_MESSAGES};
 use super::period::ShownPeriod;
 use super::{claims, errors, exchanges, operations, overload, reconfigurations};
 use crate::options::JudgedAs;
-use crate::outcome::{FailureCause, RunOutcome};
+use crate::outcome::{Proof, RunOutcome};
 use crate::output::run_info::RunInfo;
 use crate::report::causality::CausalPast;
 use crate::report::message_window::{Message, MessageWindow};
@@ -122,7 +122,7 @@ impl CheckFindings {
     fn of(info: &RunInfo, history: &History) -> CheckFindings {
         let mut results = None;
         let mut explanation = Explanation::default();
-        if info.outcome == RunOutcome::Failed(FailureCause::Violation) {
+        if info.outcome == RunOutcome::Failed(Proof::Violation) {
             let results = results.insert(failing_results(info, history));
             // The history is enough to identify the failing operations, so pass an empty message journal.
             explanation = results.explain(&info.nodes, history, io::empty()).unwrap_or_default();
@@ -211,7 +211,7 @@ impl<'a> Source<'a> {
         let info = &self.message_window.info;
         // A missing value, or a measurement such as downtime, has no single moment.
         let has_moment =
-            self.past.is_some() && info.outcome == RunOutcome::Failed(FailureCause::Violation);
+            self.past.is_some() && info.outcome == RunOutcome::Failed(Proof::Violation);
         let evidence_end = if has_moment { self.interruptions.evidence_end } else { Time::MAX };
         match style {
             Style::Plain => evidence_end,
@@ -389,8 +389,8 @@ fn end_of_failure(info: &RunInfo, history: &History) -> Time {
     let ends =
         history.pairs().map(|(_, _, completed)| completed.map_or(Time::MAX, |event| event.time));
     match (&info.outcome, history.conflict()) {
-        (RunOutcome::Failed(FailureCause::Violation), Some(conflict)) => conflict.claims[1].time,
-        (RunOutcome::Failed(FailureCause::Violation), None) => ends.max().unwrap_or(Time::MAX),
+        (RunOutcome::Failed(Proof::Violation), Some(conflict)) => conflict.claims[1].time,
+        (RunOutcome::Failed(Proof::Violation), None) => ends.max().unwrap_or(Time::MAX),
         _ => Time::MAX,
     }
 }

@@ -7,7 +7,7 @@ use world::encoding::read_text;
 use world::error::Error;
 
 use super::draft::story;
-use crate::outcome::{FailureCause, RunOutcome};
+use crate::outcome::{Proof, RunOutcome};
 use crate::report::message_window::{MessageWindow, Window};
 use crate::report::violation::crash;
 use crate::run::FinishedRun;
@@ -26,7 +26,7 @@ pub(crate) fn store_story(run: &FinishedRun, store: &Store) -> Result<Option<Str
     let info = &run.info;
     // A run without a verdict gets a story only if a node crashed. After other errors, the journal may be incomplete.
     if !is_small(run)
-        || info.outcome != RunOutcome::Failed(FailureCause::Violation) && crash(info).is_none()
+        || info.outcome != RunOutcome::Failed(Proof::Violation) && crash(info).is_none()
     {
         return Ok(None);
     }
