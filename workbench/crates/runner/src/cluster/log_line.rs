@@ -44,6 +44,17 @@ pub fn panicked(line: &str) -> Option<(&str, &str)> {
     (location.contains(".rs:") || location == "an unknown place").then_some((task, location))
 }
 
+/// The advice for a line that [`is_second_logger`] recognises.
+pub const ONE_LOGGER: &str = "Simulated nodes and runs share one process, which can have only one logger. Call \
+                              try_init() instead of init(), and ignore its error.";
+
+/// Whether a log line is the panic with which `log` or `tracing` rejects a second logger.
+pub fn is_second_logger(line: &str) -> bool {
+    let names =
+        ["SetLoggerError", "SetGlobalDefaultError", "logger initialized", "global subscriber"];
+    panicked(line).is_some() && names.iter().any(|name| line.contains(name))
+}
+
 /// Parses the line with which `common` logs a claim. Returns its JSON.
 pub fn claim(line: &str) -> Option<&str> {
     line.strip_prefix("claim: ")

@@ -9,16 +9,6 @@ use crate::cluster::recent_lines::Pending;
 use crate::cluster::{Cluster, NodeEvent, log_line};
 use crate::console::Phase;
 
-const ONE_LOGGER: &str = "Simulated nodes and runs share one process, which can have only one logger. Call try_init() \
-                          instead of init(), and ignore its error.";
-
-/// Whether a log line is the panic with which `log` or `tracing` rejects a second logger.
-fn is_second_logger(line: &str) -> bool {
-    let names =
-        ["SetLoggerError", "SetGlobalDefaultError", "logger initialized", "global subscriber"];
-    log_line::panicked(line).is_some() && names.iter().any(|name| line.contains(name))
-}
-
 impl EventLoop<'_> {
     pub(super) fn handle_node_event(&mut self, event: NodeEvent) {
         match event {
@@ -150,10 +140,11 @@ impl EventLoop<'_> {
         let recent_output = self.cluster.recent_output(node);
         let mut logged = recent_output.iter().flat_map(|(_, lines)| lines);
         if self.cluster.shares_a_process()
-            && let Some(panic) = logged.find(|line| is_second_logger(line))
+            && let Some(panic) = logged.find(|line| log_line::is_second_logger(line))
         {
             let what = format!("{} could not install its logger", &self.settings.nodes[node]);
-            let withheld = Withheld::new(WithheldReason::SharedProcess, &what, ONE_LOGGER);
+            let withheld =
+                Withheld::new(WithheldReason::SharedProcess, &what, log_line::ONE_LOGGER);
             self.failure = Some(Withheld { details: format!("  {panic}"), ..withheld }.into());
             return;
         }
