@@ -131,7 +131,9 @@ impl SweepNumbers {
         let is_vacuous = count(Finding::VACUOUS.name()) == self.runs
             && count(RunMark::VacuousScenario.name()) == 0;
         if self.runs > 0 && (is_vacuous || self.unjudged() == self.runs) {
-            return Some("the checker had nothing to judge in any run".to_owned());
+            return Some(
+                "the checker had nothing to judge in any run. A single run says why".to_owned(),
+            );
         }
         let runs =
             (self.valid + self.unjudged()).saturating_sub(count(RunMark::FewOperations.name()));

@@ -28,6 +28,11 @@ pub(super) fn nemesis(options: &Options, draw: &Draw, seed: u64) -> NodeNemesis 
         return options.node_nemesis(seed);
     }
 
+    // The flags ask for a run that usually has no fault.
+    if draw.time_limit < options.nemesis_interval() {
+        return options.node_nemesis(seed);
+    }
+
     let is_useful = |outages| can_be_judged(options, draw, fault_steps(outages, draw, seed));
     if is_useful(options.node_nemesis(seed)) {
         return options.node_nemesis(seed);
