@@ -18,6 +18,7 @@ pub fn first_screen(stage: &str, shrunk: &Shrunk, smallest: &JudgedRun) -> Strin
     let command = Some(format!("make simulate MODULE={stage} SCENARIO={STORE}/{stage}.toml"));
     let failed = FailedRound { command, ..FailedRound::default() }.with_run(ShownRun {
         origin: "seed 1".into(),
+        is_checkpoint: false,
         search,
         diagnosis,
     });

@@ -61,6 +61,7 @@ pub struct FailedRound {
 pub struct ShownRun {
     /// Such as `seed 3`.
     pub origin: String,
+    pub is_checkpoint: bool,
     /// `None` unless the run is the result of shrinking.
     pub search: Option<ShrinkResult>,
     pub diagnosis: Diagnosis,
@@ -131,11 +132,11 @@ impl ShownRun {
         format!("{kind} run of {}", self.origin)
     }
 
-    /// The more useful half of [`ShownRun::describe`].
+    /// The more useful half of [`ShownRun::describe`]. A checkpoint's name says what it tests.
     pub fn size_or_title(&self) -> String {
         match &self.search {
-            Some(search) => format!("The run has {}.", search.size),
-            None => format!("{}.", self.title()),
+            Some(search) if !self.is_checkpoint => format!("The run has {}.", search.size),
+            _ => format!("{}.", self.title()),
         }
     }
 

@@ -277,8 +277,10 @@ mod tests {
             };
             let size = "3 operations, 3 nodes, 1 partition and 2 kills".into();
             let search = Some(ShrinkResult { size, is_cut_short: false, reliability: None });
-            let failed = FailedRound { command: Some("make".into()), ..FailedRound::default() }
-                .with_run(ShownRun { origin: "seed 1".into(), search, diagnosis });
+            let failed =
+                FailedRound { command: Some("make".into()), ..FailedRound::default() }.with_run(
+                    ShownRun { origin: "seed 1".into(), is_checkpoint: false, search, diagnosis },
+                );
             strip_str(&layout(80).footer(&failed, Some(HINT_KEY))).to_string()
         };
         let expected = "\

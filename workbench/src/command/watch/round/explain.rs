@@ -88,7 +88,12 @@ impl<O: Observer> Round<'_, O> {
         }
 
         // An error is its own evidence. A stalled run would stall again, and a real node may not crash again.
-        let whole = |diagnosis| ShownRun { origin: failing.origin(), search: None, diagnosis };
+        let whole = |diagnosis| ShownRun {
+            origin: failing.origin(),
+            is_checkpoint: failing.missed.is_some(),
+            search: None,
+            diagnosis,
+        };
         if outcome.error.is_none() {
             let mut rerun = self.rerun(&flags, outcome.seed).await?;
             if let Some(mut diagnosis) = rerun.diagnosis.take() {
@@ -158,7 +163,12 @@ impl<O: Observer> Round<'_, O> {
         });
         shrunk.warnings.retain(|warning| !diagnosis.clues.contains(warning));
         diagnosis.clues += &shrunk.warnings.concat();
-        let failed = failed.with_run(ShownRun { origin: failing.origin(), search, diagnosis });
+        let failed = failed.with_run(ShownRun {
+            origin: failing.origin(),
+            is_checkpoint: failing.missed.is_some(),
+            search,
+            diagnosis,
+        });
         Ok(Explained { failed, rerun: Some(shrunk) })
     }
 }

@@ -68,7 +68,8 @@ impl<O: Observer> Round<'_, O> {
         failed.advice +=
             &format!("Seed {seed} was valid in the sweep, but not when it ran again.\n");
         let origin = format!("seed {seed}");
-        let failed = failed.with_run(ShownRun { origin, search: None, diagnosis });
+        let failed =
+            failed.with_run(ShownRun { origin, is_checkpoint: false, search: None, diagnosis });
         self.observer.explained(&failed, FailurePart::Evidence);
         self.observer.explained(&failed, FailurePart::Clues);
         self.conclude(Explained { failed, rerun: Some(rerun) }).await
