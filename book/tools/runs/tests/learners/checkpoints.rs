@@ -85,7 +85,7 @@ pub fn partial_servers(challenge: &str) -> Vec<Program> {
     let raft = twisted::<raft::Server, Twist>;
     let registers = twisted::<registers::Server, registers::Twist>;
     match challenge {
-        "counter" => vec![counter::retries_after_any_error()],
+        "counter" => vec![counter::retries_after_any_error(), counter::assumes_success()],
         "kafka-5b" => {
             vec![logs::gives_up_after_ten_conflicts(), mutations::named("log-retries-all")]
         }

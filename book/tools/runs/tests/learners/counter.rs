@@ -36,6 +36,11 @@ pub fn add(table: &mut Table) {
         .wrong("sends its count until acknowledged; the last to arrive wins", node(&[SendsCounts]));
     table.missing("adds again after any error", retries_after_any_error());
     table.missing("adds what it has collected again after a timeout", node(&[Flushes, RetriesAll]));
+    table.missing("acknowledges an add after a timeout", assumes_success());
+}
+
+pub fn assumes_success() -> Program {
+    twisted::<Counter, Twist>(&[OneKey, AssumesSuccess])
 }
 
 pub fn retries_after_any_error() -> Program {
@@ -60,6 +65,7 @@ enum Twist {
     Writes,
     ThreeTries,
     RetriesAll,
+    AssumesSuccess,
     PlainReads,
     ReadsByCas,
     /// Before a read, a node writes the number of its reads to a key that all nodes share.
@@ -166,6 +172,7 @@ impl Counter {
             match self.store.cas("sum", sum, sum + delta).await {
                 Ok(false) => {}
                 Err(_) if self.twists.has(RetriesAll) => {}
+                Err(_) if self.twists.has(AssumesSuccess) => return Ok(()),
                 ended => return ended.map(drop),
             }
         }
