@@ -87,7 +87,11 @@ pub fn partial_servers(challenge: &str) -> Vec<Program> {
     match challenge {
         "counter" => vec![counter::retries_after_any_error(), counter::assumes_success()],
         "kafka-5b" => {
-            vec![logs::gives_up_after_ten_conflicts(), mutations::named("log-retries-all")]
+            vec![
+                logs::gives_up_after_ten_conflicts(),
+                mutations::named("log-retries-all"),
+                logs::assumes_success(),
+            ]
         }
         "kafka-5c" => vec![logs::gives_up_after_ten_conflicts(), logs::forwards_again()],
         "txn-6b" | "txn-6c" => vec![named("wall-clock-txn")],

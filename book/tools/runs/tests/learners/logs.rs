@@ -49,6 +49,9 @@ pub fn add(table: &mut Table) {
     );
     table.wrong("remembers gaps as empty", node(&[Cells, RemembersGaps]));
     table.missing("retries after any error", mutations::named("log-retries-all"));
+    table
+        .missing("retries after a timeout, unless its message is last", node(&[Lists, ChecksLast]));
+    table.missing("acknowledges a send after a timeout", assumes_success());
     table.unseen("seq-kv for lin-kv", node(&[Lists, Sequential]));
 
     table.challenge("kafka-5c");
@@ -65,6 +68,11 @@ pub fn add(table: &mut Table) {
     table.wrong("each node has a block of offsets", node(&[Leaders, Copies, JumpsGaps, Blocks]));
     table.large("a list in lin-kv, as in 5b", node(&[Lists]));
     table.missing("forwards a send again after a timeout", forwards_again());
+    table.missing("executes a send itself after a timeout", node(&[Leaders, TakesOver]));
+}
+
+pub fn assumes_success() -> Program {
+    twisted::<Logs, Twist>(&[Lists, AssumesSuccess])
 }
 
 pub fn forwards_again() -> Program {
@@ -90,6 +98,9 @@ enum Twist {
     /// How often a node tries its compare-and-set.
     Attempts(usize),
     ForwardsAgain,
+    TakesOver,
+    ChecksLast,
+    AssumesSuccess,
     WritesBehind,
     Sequential,
     Copies,
@@ -174,10 +185,15 @@ impl Handler for Logs {
             pause(3).await;
         }
         match request {
-            Request::Send { ref key, msg } => match self.other_leader(key) {
-                Some(leader) if !self.twists.has(Blocks) => self.ask(&leader, request).await,
-                _ => Ok(Response { offset: Some(self.append(key, msg).await?), ..ok("send") }),
-            },
+            Request::Send { key, msg } => {
+                if let Some(leader) = self.other_leader(&key).filter(|_| !self.twists.has(Blocks)) {
+                    let reply = self.ask(&leader, Request::Send { key: key.clone(), msg }).await;
+                    if reply.is_ok() || !self.twists.has(TakesOver) {
+                        return reply;
+                    }
+                }
+                Ok(Response { offset: Some(self.append(&key, msg).await?), ..ok("send") })
+            }
             Request::Poll { offsets } => {
                 Ok(Response { msgs: Some(self.poll(offsets).await?), ..ok("poll") })
             }
@@ -260,7 +276,14 @@ impl Logs {
             if lock.is_some() {
                 return self.store.write(key, to).await.map(|()| offset);
             }
-            if self.store.cas(key, from, to).await? {
+            let has_succeeded = match self.store.cas(key, from, to).await {
+                Err(_) if self.twists.has(AssumesSuccess) => true,
+                Err(_) if self.twists.has(ChecksLast) => {
+                    self.read_list(key, 0).await?.last() == Some(&(offset, msg))
+                }
+                swapped => swapped?,
+            };
+            if has_succeeded {
                 return Ok(offset);
             }
             if self.twists.has(Attempts(attempt)) {
