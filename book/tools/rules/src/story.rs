@@ -27,6 +27,17 @@ impl Story {
         }
     }
 
+    /// Omits all but the first and the last few steps.
+    pub fn omit_middle(&self) {
+        const FIRST: usize = 12;
+        const LAST: usize = 4;
+        let mut steps = self.0.lock();
+        let end = steps.len().saturating_sub(LAST);
+        if end > FIRST + 1 {
+            steps.splice(FIRST..end, ["(Some steps are omitted.)".to_owned()]);
+        }
+    }
+
     /// Runs several steps, and lists them only if the test ends in one of them.
     pub fn list_only_on_failure<T>(&self, steps: impl FnOnce() -> T) -> T {
         let length = self.0.lock().len();

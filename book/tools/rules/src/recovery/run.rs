@@ -78,6 +78,7 @@ pub struct Run<'a> {
     written: usize,
     /// If the disk is going to fail, how many syncs still succeed. The node may then panic, exit or stop serving.
     fails_after: Option<usize>,
+    has_disk_failed: bool,
 }
 
 /// A request as it was sent.
@@ -122,6 +123,7 @@ impl<'a> Run<'a> {
             last_reply,
             written: 0,
             fails_after: None,
+            has_disk_failed: false,
         }
     }
 
@@ -349,6 +351,10 @@ impl Run<'_> {
             match effect {
                 Effect::Disk(Attempt::Succeeded(operation)) => self.follow(&operation, at_point),
                 Effect::Disk(Attempt::Failed(operation)) => {
+                    if !self.has_disk_failed {
+                        self.bench.story.shorten();
+                    }
+                    self.has_disk_failed = true;
                     self.note(format!("The disk fails when n0 {}.", self.describe(&operation)));
                 }
                 Effect::Output(Output::Log(line)) if log_line::panicked(&line).is_some() => {

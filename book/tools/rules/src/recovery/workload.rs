@@ -92,11 +92,13 @@ fn opening() -> Vec<Step> {
 
 fn busy() -> Vec<Step> {
     let reads = [Request::Poll, Request::List];
-    let and_reads = |change: Request| [&reads[..], &[change], &reads].concat();
+    let and_reads = |changes: &[Request]| [&reads[..], changes, &reads].concat();
     // Each send arrives at another moment of a group commit, while other clients keep reading.
-    let sends = repeat_n(and_reads(send(SHORT)), 25);
-    let commit =
-        [and_reads(Request::Commit(&[SHORT]))].into_iter().chain(repeat_n(reads.to_vec(), 25));
+    let sends = repeat_n(and_reads(&[send(SHORT)]), 25);
+    // The second commit changes nothing, but its reply must wait for the first one's sync.
+    let commit = [and_reads(&[Request::Commit(&[SHORT]), Request::Commit(&[SHORT])])]
+        .into_iter()
+        .chain(repeat_n(reads.to_vec(), 25));
     vec![
         // A record with nothing in it must not look like the end of the log.
         Step::at_once([Request::Commit(&[]), send(EMPTY)]),

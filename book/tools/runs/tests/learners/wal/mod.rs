@@ -57,6 +57,8 @@ enum Twist {
     AcceptsEmptyRecord,
     /// With [`GroupCommit`].
     ReadsDoNotWait,
+    /// With [`GroupCommit`]: a commit that changes nothing doesn't wait.
+    SkipsRepeatedCommit,
     SavesEverything,
     /// Recovery treats a file that isn't valid UTF-8 as empty.
     DecodesWholeFile,
@@ -81,6 +83,7 @@ enum Twist {
     /// The memory changes before the disk. That is correct with [`ExitsAfterFailure`].
     AppliesFirst,
     IgnoresFailure,
+    IgnoresFailedRecovery,
     /// A failed sync gets a definite error, although its record may survive.
     RejectsAfterFailure,
     /// A compaction truncates the log, and then appends the snapshot.
@@ -140,7 +143,9 @@ const FOUND_BY_RULE: [(&str, &[Twist], &str); 5] = [
 ];
 
 /// More bugs for the rule tests. A sweep finds them rarely or never.
-const RARE: [(&str, &[Twist], &str); 27] = [
+const RARE: [(&str, &[Twist], &str); 29] = [
+    ("acknowledges a repeated commit at once", &[GroupCommit, SkipsRepeatedCommit], RECOVERY),
+    ("serves polls after its recovery's sync has failed", &[IgnoresFailedRecovery], FAILED_SYNC),
     ("accepts a record without its newline", &[NewlineIsOptional], RECOVERY),
     ("decodes the whole file as text", &[DecodesWholeFile], RECOVERY),
     ("replays only the first commit", &[ReplaysOnlyFirstCommit], RECOVERY),

@@ -49,6 +49,10 @@ impl State {
         record.is_commit && self.committed.get(&record.key) > Some(&(record.number as usize))
     }
 
+    fn has_committed(&self, offsets: &BTreeMap<String, usize>) -> bool {
+        offsets.iter().all(|(key, offset)| self.committed.get(key) == Some(offset))
+    }
+
     fn with(&self, record: Record) -> State {
         let mut next = self.clone();
         next.apply(record);
@@ -82,7 +86,10 @@ impl Handler for Server {
             group: Mutex::default(),
             has_group: Notify::new(),
         };
-        server.recover().unwrap();
+        let recovered = server.recover();
+        if !server.twists.has(IgnoresFailedRecovery) {
+            recovered.unwrap();
+        }
         server
     }
 
@@ -98,6 +105,12 @@ impl Handler for Server {
     async fn handle(&self, request: Request) -> Result<Response> {
         let is_read =
             matches!(request, Request::Poll { .. } | Request::ListCommittedOffsets { .. });
+        if let Request::CommitOffsets { offsets } = &request
+            && self.twists.has(SkipsRepeatedCommit)
+            && self.state.lock().has_committed(offsets)
+        {
+            return Ok(Response::CommitOffsetsOk);
+        }
         let response = self.execute(request)?;
         if self.twists.has(GroupCommit) && !(is_read && self.twists.has(ReadsDoNotWait)) {
             let (sender, synced) = oneshot::channel();
