@@ -28,8 +28,8 @@ pub(super) fn nemesis(options: &Options, draw: &Draw, seed: u64) -> NodeNemesis 
         return options.node_nemesis(seed);
     }
 
-    // The flags ask for a run that usually has no fault.
-    if draw.time_limit < options.nemesis_interval() {
+    // Such a long interval explicitly asks for a run that usually has no fault.
+    if options.nemesis_interval.is_some_and(|interval| draw.time_limit < interval) {
         return options.node_nemesis(seed);
     }
 
