@@ -33,6 +33,7 @@ pub const BUILT_IN: &[(&str, &str, &str)] = &[
     checkpoint!("commit-record", "1-a-key-with-a-history.toml"),
     checkpoint!("counter", "1-a-fresh-first-read.toml"),
     checkpoint!("counter", "2-slow-replies.toml"),
+    checkpoint!("counter", "3-a-slow-request.toml"),
     checkpoint!("heartbeat", "1-suspecting-and-trusting-again.toml"),
     checkpoint!("heartbeat", "2-repeated-outages.toml"),
     checkpoint!("heartbeat-gossip", "1-cut-links.toml"),
@@ -45,6 +46,7 @@ pub const BUILT_IN: &[(&str, &str, &str)] = &[
     checkpoint!("kafka-5b", "1-shared-logs-and-commits.toml"),
     checkpoint!("kafka-5b", "2-a-burst-of-sends.toml"),
     checkpoint!("kafka-5b", "3-slow-replies.toml"),
+    checkpoint!("kafka-5b", "4-a-slow-request.toml"),
     checkpoint!("kafka-5c", "1-shared-logs-and-commits.toml"),
     checkpoint!("kafka-5c", "2-a-burst-of-sends.toml"),
     checkpoint!("kafka-5c", "3-slow-replies.toml"),
@@ -113,8 +115,10 @@ pub const BUILT_IN: &[(&str, &str, &str)] = &[
     checkpoint!("two-phase-commit", "3-a-crashed-coordinator.toml"),
     checkpoint!("txn-6b", "1-replication-within-the-deadline.toml"),
     checkpoint!("txn-6b", "2-wrong-clocks.toml"),
+    checkpoint!("txn-6b", "3-overwritten-values.toml"),
     checkpoint!("txn-6c", "1-replication-within-the-deadline.toml"),
     checkpoint!("txn-6c", "2-wrong-clocks.toml"),
+    checkpoint!("txn-6c", "3-overwritten-values.toml"),
 ];
 
 #[cfg(test)]
