@@ -28,11 +28,6 @@ pub(super) fn nemesis(options: &Options, draw: &Draw, seed: u64) -> NodeNemesis 
         return options.node_nemesis(seed);
     }
 
-    // Such a long interval explicitly asks for a run that usually has no fault.
-    if options.nemesis_interval.is_some_and(|interval| draw.time_limit < interval) {
-        return options.node_nemesis(seed);
-    }
-
     let is_useful = |outages| can_be_judged(options, draw, fault_steps(outages, draw, seed));
     if is_useful(options.node_nemesis(seed)) {
         return options.node_nemesis(seed);
