@@ -49,6 +49,8 @@ pub fn add(table: &mut Table) {
     );
     table.wrong("remembers gaps as empty", node(&[Cells, RemembersGaps]));
     table.missing("retries after any error", mutations::named("log-retries-all"));
+    table
+        .missing("retries after a timeout, unless its message is last", node(&[Lists, ChecksLast]));
     table.missing("acknowledges a send after a timeout", assumes_success());
     table.missing("seq-kv for lin-kv", node(&[Lists, Sequential]));
 
@@ -97,6 +99,7 @@ enum Twist {
     Attempts(usize),
     ForwardsAgain,
     TakesOver,
+    ChecksLast,
     AssumesSuccess,
     WritesBehind,
     Sequential,
@@ -275,6 +278,9 @@ impl Logs {
             }
             let has_succeeded = match self.store.cas(key, from, to).await {
                 Err(_) if self.twists.has(AssumesSuccess) => true,
+                Err(_) if self.twists.has(ChecksLast) => {
+                    self.read_list(key, 0).await?.last() == Some(&(offset, msg))
+                }
                 swapped => swapped?,
             };
             if has_succeeded {
