@@ -15,6 +15,7 @@ crate::tests![
     what_a_drop_prints_reaches_the_log_of_its_node,
     a_drop_that_panics_is_only_logged,
     a_drop_that_ends_the_process_leaves_no_verdict,
+    a_drop_that_never_returns_leaves_no_verdict,
 ];
 
 /// Runs as the simulation of [`Echo`].
@@ -56,6 +57,9 @@ impl Drop for Echo {
             "recursion" => crate::unsimulated::fill_stack(12_000),
             "print" => eprintln!("goodbye from {}", self.node.id()),
             "panic" => panic!("goodbye from {}", self.node.id()),
+            "loop" => loop {
+                std::hint::spin_loop();
+            },
             _ => std::process::exit(0),
         }
     }
@@ -102,4 +106,8 @@ fn a_drop_that_ends_the_process_leaves_no_verdict() {
     let finished = dropping("exit", &format!("sweep --seeds 1 {FLAGS}"));
     let finished = finished.fails(255, &["A server's Drop called process::exit(0)", "No verdict."]);
     assert_eq!(runner::system::fatal_seed(&finished.stderr, 1), None);
+}
+
+fn a_drop_that_never_returns_leaves_no_verdict() {
+    dropping("loop", &format!("test {FLAGS}")).fails(255, &["No verdict."]);
 }

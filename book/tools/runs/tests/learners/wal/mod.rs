@@ -38,6 +38,10 @@ enum Twist {
     Header,
     /// `Drop` appends a mark, and recovery rejects damage in a log with that mark.
     MarksCleanShutdown,
+    /// `Drop` needs more than a thread's usual stack.
+    DropsLongList,
+    /// `init` panics as it would if another node had installed a logger.
+    InstallsLogger,
     ExitsAfterFailure,
     /// A commit of a lower offset is logged, but changes nothing.
     KeepsHighestCommit,
@@ -223,6 +227,20 @@ fn each_wrong_log_breaks_the_rule_that_forbids_its_bug() {
             "{does}: {rule}: {outcome:?}"
         );
     }
+}
+
+#[test]
+fn a_second_logger_leaves_the_rules_untested() {
+    let Some((_, Outcome::NotTested(why))) = first_unmet_rule(&[InstallsLogger]) else { panic!() };
+    assert!(why.contains("try_init()"), "{why}");
+}
+
+/// The first rule's test drops only one node, so it is quick.
+#[test]
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+fn a_recursive_drop_breaks_no_rule() {
+    let subject = twisted_subject::<Server, Twist>(&[DropsLongList]);
+    assert_eq!(rules_of(CHALLENGE)[0].test(&subject), Outcome::Passed);
 }
 
 #[test]

@@ -86,6 +86,7 @@ impl Handler for Server {
             group: Mutex::default(),
             has_group: Notify::new(),
         };
+        assert!(!server.twists.has(InstallsLogger), "SetLoggerError(())");
         let recovered = server.recover();
         if !server.twists.has(IgnoresFailedRecovery) {
             recovered.unwrap();
@@ -340,8 +341,22 @@ impl Server {
     }
 }
 
+/// A linked list, whose `Drop` recurses once for each link.
+struct Link {
+    _next: Option<Box<Link>>,
+}
+
+impl Link {
+    fn list_of(length: usize) -> Option<Box<Link>> {
+        std::hint::black_box((0..length).fold(None, |next, _| Some(Box::new(Link { _next: next }))))
+    }
+}
+
 impl Drop for Server {
     fn drop(&mut self) {
+        if self.twists.has(DropsLongList) {
+            drop(Link::list_of(1_000_000));
+        }
         if self.twists.has(MarksCleanShutdown) {
             let _ = self.node.disk().sync().and_then(|()| self.append_and_sync(CLOSED));
         }
