@@ -121,7 +121,7 @@ async fn a_broken_guarantee_is_played_before_it_is_announced(browser: &Browser) 
     let (_watch, page) = open(browser, View::DESK).await?;
     page.run(RECORD).await?;
     choose(&page, "n3", "Cut off").await?;
-    shows(&page, ".lab-banner", "Value 0 was lost").await?;
+    shows(&page, ".lab-banner", "Value 0 is missing from n3").await?;
     shows(&page, CLOCK, "11.000 s").await?;
     assert_eq!(page.evaluate::<String>("announcedAt.toFixed(3)").await?, "11.000");
     page.click("#lab-return").await?;
