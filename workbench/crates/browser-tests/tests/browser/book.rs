@@ -326,7 +326,7 @@ async fn a_clicked_message_is_shown_on_the_screen(browser: &Browser) -> Result<(
                 return controls.ring.dispatchEvent(click);
             }
         }
-    })(document.querySelector('run-replay'))";
+    })([...document.querySelectorAll('run-replay')].at(-1))";
     let page = open_page(browser, SMALL_LAPTOP, "broadcast-3c").await?;
     page.wait_for_redraw().await?;
     assert!(page.evaluate::<bool>(CLICK_A_MESSAGE).await?);
@@ -344,7 +344,7 @@ async fn a_caption_waits_for_the_last_message_of_its_moment(browser: &Browser) -
             replay.paint();
         }
         return [replay.time, [0, 1, 2, 3, 4].filter((node) => replay.state.knows(node, 0)).length];
-    })(document.querySelector('run-replay'))";
+    })([...document.querySelectorAll('run-replay')].at(-1))";
     let page = open_page(browser, View::DESK, "broadcast-3c").await?;
     assert_eq!(page.evaluate::<(f64, usize)>(STEP_TO_THE_CAPTION).await?, (0.2, 5));
     page.close().await
@@ -501,7 +501,7 @@ async fn the_search_finds_definitions_and_chapters_by_their_ideas(browser: &Brow
         ("gossip", "epidemics.html"),
         ("make watch", "#watching-a-stage"),
         ("make shrink", "#shrinking"),
-        ("make new", "#creating-a-stage"),
+        ("make new", "#define-a-challenge"),
     ] {
         let page = browser.page(View::DESK).await?;
         let results = search(&page, term).await?;
