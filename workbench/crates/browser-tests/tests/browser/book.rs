@@ -330,8 +330,7 @@ async fn a_clicked_message_is_shown_on_the_screen(browser: &Browser) -> Result<(
     let page = open_page(browser, SMALL_LAPTOP, "broadcast-3c").await?;
     page.wait_for_redraw().await?;
     assert!(page.evaluate::<bool>(CLICK_A_MESSAGE).await?);
-    let bottom =
-        "document.querySelector('.replay-inspected-message').getBoundingClientRect().bottom";
+    let bottom = "[...document.querySelectorAll('.replay-inspected-message')].at(-1).getBoundingClientRect().bottom";
     page.wait_for(&format!("{bottom} > 0 && {bottom} <= innerHeight")).await?;
     page.close().await
 }
