@@ -50,8 +50,10 @@ impl FirstFailure {
     }
 
     pub fn is_shrinkable(&self) -> bool {
-        match self.missed {
-            Some(_) => self.run.is_shrinkable_checkpoint(),
+        match &self.missed {
+            Some(missed) => {
+                missed.checkpoint.is_shrinkable() && self.run.is_shrinkable_checkpoint()
+            }
             None => self.run.is_shrinkable(),
         }
     }

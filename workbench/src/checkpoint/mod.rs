@@ -33,12 +33,14 @@ pub enum CheckpointKind {
     Final,
 }
 
-/// What a checkpoint's outcome depends on, although its scenario can't control it.
+/// What a checkpoint's outcome depends on, apart from the server's correctness.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Chance {
+enum Dependency {
     /// Which node is elected. For example, killing `n0` tests a failover only if `n0` is the leader.
     Election,
+    /// Exactly these steps. With fewer or closer steps, a correct server could fail too.
+    Timing,
 }
 
 /// One of a challenge's scenarios.
@@ -52,7 +54,7 @@ pub struct Checkpoint {
     pub description: String,
     /// When it runs.
     pub kind: CheckpointKind,
-    depends_on: Option<Chance>,
+    depends_on: Option<Dependency>,
     /// Whether the file is a copy of a built-in checkpoint, and not part of a clone.
     pub(crate) is_built_in: bool,
 }
@@ -78,9 +80,14 @@ impl Checkpoint {
     /// How often real processes must pass it. Their runs take real time, so they are repeated only for a reason.
     pub fn real_runs(&self) -> u64 {
         match self.depends_on {
-            Some(Chance::Election) => SEEDS,
-            None => 1,
+            Some(Dependency::Election) => SEEDS,
+            Some(Dependency::Timing) | None => 1,
         }
+    }
+
+    /// Whether a smaller version of it would still be fair to a correct server.
+    pub fn is_shrinkable(&self) -> bool {
+        self.depends_on != Some(Dependency::Timing)
     }
 
     /// Whether [`Checkpoint::find`] would find any checkpoint. This writes no file.
@@ -172,6 +179,7 @@ mod tests {
         let real_runs = |text| Checkpoint::parse("1-first.toml".into(), text).unwrap().real_runs();
         assert_eq!(real_runs("workload = 'echo'"), 1);
         assert_eq!(real_runs("workload = 'echo'\ndepends-on = 'election'"), SEEDS);
+        assert_eq!(real_runs("workload = 'echo'\ndepends-on = 'timing'"), 1);
     }
 
     #[test]

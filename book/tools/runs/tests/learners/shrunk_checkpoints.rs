@@ -97,6 +97,7 @@ fn a_shrunk_checkpoint_fails_with_its_server_and_passes_with_correct_ones() {
         }
         for (name, server) in wrong_servers(challenge) {
             let miss = checkpoints.iter().find_map(|one| Miss::of(&server, one.clone()));
+            let miss = miss.filter(|miss| miss.checkpoint.is_shrinkable());
             let Some(miss) = miss.filter(|miss| miss.outcome.is_shrinkable_checkpoint()) else {
                 continue;
             };
