@@ -98,7 +98,7 @@ impl<O: Observer> Round<'_, O> {
             let mut rerun = self.rerun(&flags, outcome.seed).await?;
             if let Some(mut diagnosis) = rerun.diagnosis.take() {
                 // A checkpoint may allow some failed requests, so no single one is the problem.
-                if outcome.is_shrinkable() && !failing.is_shrinkable() {
+                if outcome.is_shrinkable() && !outcome.has_violation() {
                     diagnosis.problem = "too few requests succeeded".into();
                 }
                 let failed = failed.with_run(whole(diagnosis));
