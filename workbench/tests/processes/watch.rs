@@ -42,6 +42,7 @@ crate::tests![
     h_does_not_continue_to_the_next_challenge,
     a_missed_checkpoint_is_shrunk,
     a_checkpoint_whose_requests_have_merely_failed_is_shown_whole,
+    a_checkpoint_that_depends_on_timing_is_shown_whole_with_its_violation,
     a_round_stops_at_its_first_failing_seed,
     a_terminal_shows_a_failure_and_its_fix_on_clear_screens,
     a_server_that_prints_gets_a_report,
@@ -543,6 +544,20 @@ fn a_checkpoint_whose_requests_have_merely_failed_is_shown_whole() {
     watch.wait_for("invalid");
     let footer = ["too few requests succeeded.", "Whole run of checkpoint 1", "1-a-sum.toml"];
     assert_in_order(&watch.end().stdout, &footer);
+}
+
+fn a_checkpoint_that_depends_on_timing_is_shown_whole_with_its_violation() {
+    let launcher = launcher("silent", "--challenge my-stage --draw").with(|command, folder| {
+        let scenario = "depends-on = 'timing'\nworkload = 'broadcast'\nnode-count = 2\n\
+                        steps = [{ at = 0, node = 'n0', op = 'broadcast', value = 0 }]";
+        let folder = folder.join("workbench/checkpoints/small");
+        fs::create_dir_all(&folder).expect("a folder");
+        fs::write(folder.join("1-a-peer.toml"), scenario).expect("a file");
+        command
+    });
+    let watch = Watch::of(launcher);
+    watch.wait_for("invalid");
+    assert_in_order(&watch.end().stdout, &["Invalid: value 0", "Whole run of checkpoint 1"]);
 }
 
 fn a_round_stops_at_its_first_failing_seed() {
