@@ -115,8 +115,10 @@ pub const BUILT_IN: &[(&str, &str, &str)] = &[
     checkpoint!("two-phase-commit", "3-a-crashed-coordinator.toml"),
     checkpoint!("txn-6b", "1-replication-within-the-deadline.toml"),
     checkpoint!("txn-6b", "2-wrong-clocks.toml"),
+    checkpoint!("txn-6b", "3-overwritten-values.toml"),
     checkpoint!("txn-6c", "1-replication-within-the-deadline.toml"),
     checkpoint!("txn-6c", "2-wrong-clocks.toml"),
+    checkpoint!("txn-6c", "3-overwritten-values.toml"),
 ];
 
 #[cfg(test)]

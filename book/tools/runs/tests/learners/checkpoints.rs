@@ -19,7 +19,7 @@ use super::detectors::{gives_up_on_peers, grows_its_timeout};
 use super::raft::Twist::{self, *};
 use super::registers::Twist::{Abd, HalfSuffices, IgnoresOwnPromise, Paxos, ReusesBallots};
 use super::saboteurs::{Act, Saboteur, When, sabotaged};
-use super::transactions::retries_every_few_seconds;
+use super::transactions::{delays_overwrites, retries_every_few_seconds};
 use super::{
     Is, Solution, backup, broadcast, causal, commit, consensus, counter, electives, ids, logs,
     races, raft, registers, shard_raft, shards, solutions, store, sweep,
@@ -94,7 +94,7 @@ pub fn partial_servers(challenge: &str) -> Vec<Program> {
             ]
         }
         "kafka-5c" => vec![logs::gives_up_after_ten_conflicts(), logs::forwards_again()],
-        "txn-6b" | "txn-6c" => vec![named("wall-clock-txn")],
+        "txn-6b" | "txn-6c" => vec![named("wall-clock-txn"), delays_overwrites()],
         "ids-restart" => vec![named("snowflake-ids")],
         "causal-broadcast" => vec![loses_values_after_the_hundredth(challenge)],
         "heartbeat" => vec![grows_its_timeout(challenge)],

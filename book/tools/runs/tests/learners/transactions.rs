@@ -48,6 +48,7 @@ pub fn add(table: &mut Table) {
         node(&[RETRIES, Buffers, PrefersStored]),
     );
     table.missing("timestamps from the wall clock", named("wall-clock-txn"));
+    table.missing("sends overwrites after five seconds", delays_overwrites());
 
     table.challenge("txn-6c");
     table.right("retries each transaction", node(&[RETRIES]));
@@ -58,6 +59,10 @@ pub fn add(table: &mut Table) {
     table.wrong("shows each write at once, and waits between steps", node(&[RETRIES, Slow]));
     table.wrong("applies a copy write by write, and waits between", node(&[RETRIES, CopiesSlowly]));
     table.wrong("sends the first write to each key", node(&[RETRIES, SendsTheFirst]));
+}
+
+pub fn delays_overwrites() -> Program {
+    twisted::<Registers, Twist>(&[RETRIES, LateOverwrites])
 }
 
 /// Few runs of a sweep read a key just after the deadline that follows a heal.
@@ -85,6 +90,7 @@ enum Twist {
     SendsTheFirst,
     ClearsAfterAck,
     RareBatches,
+    LateOverwrites,
     // How a transaction is executed.
     Slow,
     Locks,
@@ -163,8 +169,13 @@ impl Handler for Registers {
     async fn handle(&self, request: Request) -> Result<Response> {
         match request {
             Request::Txn { mut txn } => {
+                let is_late = self.twists.has(LateOverwrites) && self.only_overwrites(&txn);
                 let writes = self.carry_out(&mut txn).await;
-                self.replicate(writes).await?;
+                if is_late {
+                    self.node.spawn(self.clone().replicate_late(writes));
+                } else {
+                    self.replicate(writes).await?;
+                }
                 txn.retain(|(kind, ..)| *kind == 'r' || !self.twists.has(OnlyReads));
                 Ok(Response::TxnOk { txn })
             }
@@ -238,6 +249,16 @@ impl Registers {
         if wins {
             state.registers.insert(new.key, new);
         }
+    }
+
+    fn only_overwrites(&self, txn: &[Step]) -> bool {
+        let state = self.state.lock();
+        txn.iter().all(|(kind, key, _)| *kind == 'r' || state.registers.contains_key(key))
+    }
+
+    async fn replicate_late(self, writes: Vec<Write>) {
+        pause(5_000).await;
+        self.replicate(writes).await.unwrap();
     }
 
     async fn replicate(&self, mut writes: Vec<Write>) -> Result<()> {
