@@ -149,11 +149,7 @@ impl Rejections {
     /// Searches a run's logs and journal for rejections. Skips any file that can't be read, because the verdict doesn't
     /// depend on this search.
     pub(crate) fn of(run: &FinishedRun) -> Rejections {
-        Rejections::before(run, end_of_cited_operations(run).unwrap_or(Time::MAX))
-    }
-
-    /// Like [`Self::of`], for a violation that was complete at the time `violation`.
-    pub(crate) fn before(run: &FinishedRun, violation: Time) -> Rejections {
+        let violation = end_of_cited_operations(run).unwrap_or(Time::MAX);
         let (nodes, is_valid) = (&run.info.nodes, run.info.outcome == RunOutcome::Passed);
         // In a valid run, the other rejections did no harm.
         let mut found = Rejections { only_serde: is_valid, ..Rejections::default() };

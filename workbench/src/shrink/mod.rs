@@ -62,8 +62,7 @@ use crate::options::Options;
 use crate::output::tally::SmallestRun;
 use crate::report::story::abridge::{Part, abridge};
 pub use crate::report::story::story;
-use crate::report::story::{Interruptions, story_of};
-use crate::report::violation::FirstViolation;
+use crate::report::story::story_of;
 use crate::run::rejections::Rejections;
 use crate::run::{FinishedRun, check_scenario};
 use crate::simulation::judge_run;
@@ -124,9 +123,7 @@ impl Shrunk {
         let explanation = run.explain().unwrap_or_default();
         let mut why = explanation.paragraphs(&run.info.partitions).next();
         if let Some(Paragraph { lines, .. }) = &mut why {
-            let violation = FirstViolation::explained(&run.info, &explanation);
-            let interruptions = Interruptions::of(violation.as_ref(), &run.info, &run.history);
-            lines.extend(Rejections::before(run, interruptions.evidence_end).sentences());
+            lines.extend(Rejections::of(run).sentences());
         }
         // Always mention a panic, because it is the likeliest cause, even if the failure has no explanation.
         if let Some(panic) = run.info.panics.first() {
