@@ -38,7 +38,8 @@ pub(crate) fn kill_notes(run: &FinishedRun) -> Vec<String> {
 
     // An outage in the middle of an operation matters, even if the checker only knows when the operation started.
     let described = explanation.described_outages(&info.partitions);
-    let outages = interruptions.outages.iter().filter(|outage| !described.contains(&outage.from));
+    let outages =
+        interruptions.outages.iter().filter(|outage| !described.contains(&outage.start()));
     let mut notes: Vec<String> =
         outages.take(MAX_OUTAGES).map(|outage| outage.in_words()).collect();
 

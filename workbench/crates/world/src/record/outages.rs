@@ -27,6 +27,11 @@ pub struct Outage {
 }
 
 impl Outage {
+    /// The node and the time at which the outage began. Together, they identify it.
+    pub fn start(&self) -> (String, Time) {
+        (self.node.clone(), self.from)
+    }
+
     /// Whether it overlaps the interval from `from` to `to`.
     pub fn meets(&self, from: Time, to: Time) -> bool {
         self.from <= to && self.until.is_none_or(|until| until >= from)

@@ -382,8 +382,8 @@ impl Reason for DuplicatedId {
         vec![]
     }
 
-    fn described_outages(&self) -> Vec<Time> {
-        self.issues.iter().filter_map(|issue| Some(issue.outage.as_ref()?.from)).collect()
+    fn described_outages(&self) -> Vec<(String, Time)> {
+        self.issues.iter().filter_map(|issue| Some(issue.outage.as_ref()?.start())).collect()
     }
 
     fn focus(&self) -> Focus {

@@ -333,8 +333,8 @@ impl Reason for FailedRequest {
         paragraph
     }
 
-    fn described_outages(&self) -> Vec<Time> {
-        self.outages.iter().take(MAX_OUTAGES).map(|outage| outage.from).collect()
+    fn described_outages(&self) -> Vec<(String, Time)> {
+        self.outages.iter().take(MAX_OUTAGES).map(Outage::start).collect()
     }
 
     fn focus(&self) -> Focus {

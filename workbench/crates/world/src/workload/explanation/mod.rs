@@ -71,8 +71,8 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
         vec![]
     }
 
-    /// The start of each outage that `in_words` describes.
-    fn described_outages(&self) -> Vec<Time> {
+    /// The node and the start of each outage that `in_words` describes.
+    fn described_outages(&self) -> Vec<(String, Time)> {
         vec![]
     }
 }
@@ -292,12 +292,12 @@ impl Explanation {
         })
     }
 
-    /// The start of each outage that the first paragraph describes.
-    pub fn described_outages(&self, partitions: &[PartitionRecord]) -> Vec<Time> {
+    /// The node and the start of each outage that the first paragraph describes.
+    pub fn described_outages(&self, partitions: &[PartitionRecord]) -> Vec<(String, Time)> {
         let Some(first @ Explained { reason, .. }) = self.reasons.first() else { return vec![] };
         let at = first.in_words(partitions).at;
         let (noted, _) = outage_notes::choose(&self.outages, &reason.suspects(), at);
-        noted.into_iter().map(|outage| outage.from).chain(reason.described_outages()).collect()
+        noted.into_iter().map(Outage::start).chain(reason.described_outages()).collect()
     }
 
     /// Summarises the violations that weren't displayed: `Not shown: 13 lost values; see results.json`.

@@ -107,9 +107,9 @@ impl Reason for MissingValue {
         ends.collect()
     }
 
-    fn described_outages(&self) -> Vec<Time> {
-        let kills = self.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from));
-        kills.chain(self.killed).collect()
+    fn described_outages(&self) -> Vec<(String, Time)> {
+        let kills = self.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.start()));
+        kills.chain(self.killed.map(|time| (self.asked.node.clone(), time))).collect()
     }
 
     fn focus(&self) -> Focus {
