@@ -59,7 +59,7 @@ impl Explainer<'_> {
         let (heading, statement, models) =
             match prohibition(anomaly, self.models, self.notation.is_imported()) {
                 Some(models) => {
-                    (format!("{title}: {models}"), self.statement(anomaly, evidence), models)
+                    (format!("{title}: {models}"), self.statement(anomaly, evidence, noun), models)
                 }
                 None => {
                     let step = self.deciding_step(evidence).unwrap_or_default();
@@ -93,7 +93,7 @@ impl Explainer<'_> {
     }
 
     /// Says in plain words what a client could notice. `None` if the anomaly's name says it as well.
-    fn statement(&self, anomaly: Anomaly, evidence: &Evidence) -> Option<String> {
+    fn statement(&self, anomaly: Anomaly, evidence: &Evidence, noun: &str) -> Option<String> {
         if let Some(lost) = self.transactions.lost_element(evidence, self.objects) {
             let key = self.key(self.transactions.known.values[lost].key);
             return Some(format!(
@@ -102,7 +102,7 @@ impl Explainer<'_> {
             ));
         }
         Some(match evidence {
-            Evidence::Cycle(_) => "the transactions fit into no order".to_owned(),
+            Evidence::Cycle(_) => format!("the transactions fit into no order ({noun})"),
             Evidence::Seen { .. } if anomaly == Anomaly::AbortedRead => {
                 "a transaction took effect although it had failed".to_owned()
             }
