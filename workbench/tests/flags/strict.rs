@@ -327,6 +327,24 @@ fn the_final_polls_continue_while_a_log_is_delivering() {
 }
 
 #[test]
+fn ten_clients_of_each_node_poll_at_the_end() {
+    let final_pollers_by_node = |more_flags: &str| {
+        let flags =
+            format!("-w kafka --node-count 2 --concurrency 30n --time-limit 1 {more_flags}");
+        let run = judge_run(Program::of::<Store<CORRECT>>(), &flags.parse().unwrap(), 1).unwrap();
+        let mut pollers = [0, 0];
+        for (operation, invoked, _) in run.recording.history.pairs() {
+            if invoked.is_final && invoked.f == "assign" {
+                pollers[operation.node] += 1;
+            }
+        }
+        pollers
+    };
+    assert_eq!(final_pollers_by_node(""), [10, 10]);
+    assert_eq!(final_pollers_by_node("--strict=false"), [30, 30]);
+}
+
+#[test]
 fn kills_that_test_no_restart_give_no_verdict() {
     // Only with `--draw` does a seed keep faults that can't test a restart. The flags after it stay fixed.
     let flags = "-w lin-kv --draw --node-count 1 --concurrency 2n --time-limit 5 --rate 30 \

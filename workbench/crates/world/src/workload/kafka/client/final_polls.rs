@@ -50,6 +50,8 @@ pub struct FinalPolls {
     catch_up: Option<CatchUp>,
     /// Whether a worker still has to list the committed offsets.
     must_list: bool,
+    /// Only the workers with a lower index read the logs from the start.
+    max_pollers: usize,
 }
 
 /// A worker that reads every log from the start.
@@ -94,14 +96,23 @@ impl FinalPoller {
 
 impl FinalPolls {
     /// Creates the final phase. `is_final` is set later, when the phase starts.
-    pub fn new(is_final: Rc<Cell<bool>>, strict: bool, must_list: bool) -> FinalPolls {
-        FinalPolls { is_final, strict, must_list, ..FinalPolls::default() }
+    pub fn new(
+        is_final: Rc<Cell<bool>>,
+        strict: bool,
+        must_list: bool,
+        max_pollers: usize,
+    ) -> FinalPolls {
+        FinalPolls { is_final, strict, must_list, max_pollers, ..FinalPolls::default() }
     }
 
     /// Ends the work of a client from the main phase. Unlike its successor, such a client lists the committed offsets
-    /// of the keys that it is assigned.
-    fn list_or_crash(&mut self) -> Request {
-        if mem::take(&mut self.must_list) { self.assign_all_keys() } else { crash() }
+    /// of the keys that it is assigned. Returns `None` if the worker gets no successor.
+    fn list_or_crash(&mut self, worker: usize) -> Option<(Duration, Request)> {
+        if worker >= self.max_pollers {
+            return None;
+        }
+        let request = if mem::take(&mut self.must_list) { self.assign_all_keys() } else { crash() };
+        Some((Duration::ZERO, request))
     }
 
     fn assign_all_keys(&self) -> Request {
@@ -144,8 +155,11 @@ impl FinalOperations for FinalPolls {
             return None;
         }
         let Some(last) = last else {
-            let first = if self.catch_up.is_some() { poll() } else { self.list_or_crash() };
-            return Some((Duration::ZERO, first));
+            return if self.catch_up.is_some() {
+                Some((Duration::ZERO, poll()))
+            } else {
+                self.list_or_crash(worker)
+            };
         };
         if last.f == "assign" && !self.readers.contains_key(&worker) {
             return Some((Duration::ZERO, crash()));
@@ -154,11 +168,11 @@ impl FinalOperations for FinalPolls {
             && last.f == "poll"
             && !self.readers.contains_key(&worker)
         {
-            return Some(if catch_up.continues_after(last) {
-                (LONGEST_GAP, poll())
+            return if catch_up.continues_after(last) {
+                Some((LONGEST_GAP, poll()))
             } else {
-                (Duration::ZERO, self.list_or_crash())
-            });
+                self.list_or_crash(worker)
+            };
         }
         let reader = self
             .readers

@@ -28,6 +28,10 @@ const OPERATIONS_PER_ASSIGNMENT: u32 = 64;
 /// The maximum time between client crashes in a run with one worker. With n workers, crashes are n times as frequent.
 const CRASH_INTERVAL: Duration = Duration::from_secs(60);
 
+/// A run with frequent kills needs hundreds of clients. If each of them read every log at the end, those identical
+/// polls would be most of the run.
+const FINAL_POLLERS_PER_NODE: usize = 10;
+
 /// The messages of probes are numbered from here, far above those of planned sends.
 const FIRST_PROBE: u64 = 1_000_000_000;
 
@@ -48,12 +52,16 @@ pub struct LogSession {
     /// Whether clients resume from committed offsets.
     resumes: bool,
     strict: bool,
+    /// How many workers read every log in the final phase. In Maelstrom, all do.
+    final_pollers: usize,
     committed_keys: CommittedKeys,
     is_final: Rc<Cell<bool>>,
 }
 
 impl LogSession {
-    pub fn new(SessionOptions { flags, workers, strict, .. }: &SessionOptions) -> LogSession {
+    pub fn new(
+        SessionOptions { nodes, flags, workers, strict, .. }: &SessionOptions,
+    ) -> LogSession {
         LogSession {
             slots: (0..flags.key_count()).map(|key| (key, 0)).collect(),
             next_key: flags.key_count(),
@@ -61,6 +69,7 @@ impl LogSession {
             crash_interval: CRASH_INTERVAL.div_f64((*workers).max(1) as f64),
             resumes: flags.committed_offsets,
             strict: *strict,
+            final_pollers: if *strict { FINAL_POLLERS_PER_NODE * nodes.count() } else { *workers },
             ..LogSession::default()
         }
     }
@@ -179,7 +188,12 @@ impl Session for LogSession {
     }
 
     fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {
-        Some(Box::new(FinalPolls::new(self.is_final.clone(), self.strict, self.resumes)))
+        Some(Box::new(FinalPolls::new(
+            self.is_final.clone(),
+            self.strict,
+            self.resumes,
+            self.final_pollers,
+        )))
     }
 }
 
