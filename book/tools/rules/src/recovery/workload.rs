@@ -124,8 +124,8 @@ fn long() -> Vec<Step> {
     steps.extend((0..400).map(sends));
     // A node may compact on a timer, or when it starts. Its next compaction then builds on what it has recovered.
     steps.extend([Step::Wait(Duration::from_secs(61)), Step::Start, Step::ReadEverything]);
-    // With these keys, a snapshot outgrows a length of two bytes.
-    steps.push(Step::at_once((0..320).map(|key| Request::Send(format!("{key:0220}")))));
+    // One byte can hold neither the number of these keys nor their length. A snapshot of them outgrows two bytes.
+    steps.push(Step::at_once((0..260).map(|key| Request::Send(format!("{key:0270}")))));
     steps.extend((0..60).map(sends));
     steps.extend([Step::Start, Step::ReadEverything]);
     steps

@@ -81,6 +81,7 @@ fn decode_frame(bytes: &[u8], twists: Twists<Twist>) -> Option<(usize, Record)> 
 
     let is_commit = body[0] == 1;
     let (number, key) = body[1..].split_first_chunk()?;
+    let key = if twists.has(KeyLengthIsOneByte) { &key[..key.len() % 256] } else { key };
     let key = String::from_utf8_lossy(key).into_owned();
     Some((HEADER + length, Record { is_commit, key, number: u64::from_le_bytes(*number) }))
 }

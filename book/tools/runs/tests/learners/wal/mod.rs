@@ -78,6 +78,8 @@ enum Twist {
     KindOutsideChecksum,
     /// With [`Binary`].
     KeyOutsideChecksum,
+    /// With [`Binary`].
+    KeyLengthIsOneByte,
     /// With [`Binary`]. Recovery allocates a buffer before it has checked the length.
     AllocatesLength,
     /// With [`Header`]. The header isn't written atomically.
@@ -95,6 +97,8 @@ enum Twist {
     OverwritesWithSnapshot,
     SnapshotIsEmpty,
     SnapshotOmitsCommits,
+    /// With [`Compacts`]. The change that makes a snapshot due gets no record, so the memory changes before the disk.
+    SnapshotReplacesRecord,
     /// With [`Compacts`]. A snapshot follows every 100 records, or every 500 with [`CompactsLate`].
     CompactsByCount,
 }
@@ -147,7 +151,7 @@ const FOUND_BY_RULE: [(&str, &[Twist], &str); 5] = [
 ];
 
 /// More bugs for the rule tests. A sweep finds them rarely or never.
-const RARE: [(&str, &[Twist], &str); 29] = [
+const RARE: [(&str, &[Twist], &str); 31] = [
     ("acknowledges a repeated commit at once", &[GroupCommit, SkipsRepeatedCommit], RECOVERY),
     ("serves polls after its recovery's sync has failed", &[IgnoresFailedRecovery], FAILED_SYNC),
     ("accepts a record without its newline", &[NewlineIsOptional], RECOVERY),
@@ -164,6 +168,7 @@ const RARE: [(&str, &[Twist], &str); 29] = [
     ("checks only the start of a long record", &[Binary, ChecksumCoversOnlyStart], RECOVERY),
     ("doesn't check a record's kind", &[Binary, KindOutsideChecksum], RECOVERY),
     ("doesn't check a record's key", &[Binary, KeyOutsideChecksum], RECOVERY),
+    ("stores a key's length in one byte", &[Binary, KeyLengthIsOneByte], RECOVERY),
     ("allocates a damaged length", &[Binary, AllocatesLength], RECOVERY),
     ("requires a header that a crash can damage", &[Header, AppendsHeader], RECOVERY),
     ("doesn't sync what it has recovered", &[SyncsOnlyAfterDamage], RECOVERY),
@@ -187,6 +192,11 @@ const RARE: [(&str, &[Twist], &str); 29] = [
     ("takes a snapshot every 100 records", &[Compacts, CompactsByCount], COST),
     ("takes a snapshot every 500 records", &[Compacts, CompactsByCount, CompactsLate], COST),
     ("doesn't write ahead", &[AppliesFirst], FAILED_SYNC),
+    (
+        "doesn't write ahead when a late snapshot is due",
+        &[Compacts, CompactsLate, SnapshotReplacesRecord],
+        FAILED_SYNC,
+    ),
     ("ignores a failed sync", &[IgnoresFailure], FAILED_SYNC),
     ("says that a failed sync had no effect", &[RejectsAfterFailure], FAILED_SYNC),
 ];

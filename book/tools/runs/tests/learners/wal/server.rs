@@ -162,6 +162,11 @@ impl Server {
     fn change(&self, state: &mut State, record: Record) -> Result<()> {
         let twists = self.twists;
         let bytes = encode(&record, twists);
+        if twists.has(SnapshotReplacesRecord) && *self.room.lock() <= bytes.len() {
+            state.apply(record);
+            *self.room.lock() = self.room_after(self.compact(state)?);
+            return Ok(());
+        }
         if twists.has(AppliesFirst) {
             state.apply(record.clone());
         }
