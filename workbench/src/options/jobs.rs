@@ -3,12 +3,11 @@
 //! Nodes that share a file or a port need `--jobs 1`. A command that lost the flag would report failures that its own
 //! concurrency caused, so each command passes the flag on to the commands that it starts or prints.
 
-use std::env;
-
 use clap::Args;
-use workbench_make::shell::quoted;
 use workbench_make::{Invocation, Variable};
 use world::numbers::whole;
+
+use super::this_program;
 
 // Don't make this a doc comment: clap would print it as the command's help.
 #[derive(Debug, Clone, Copy, Default, Args)]
@@ -31,7 +30,7 @@ impl Jobs {
     /// Adds the flag to a printed `shrink` command.
     pub fn add_to(self, shrink: String) -> String {
         let flag = self.words().join(" ");
-        let program = env::args_os().next().map(|path| quoted(path.display())).unwrap_or_default();
+        let program = this_program();
         match (Invocation::read(&shrink), shrink.strip_prefix(&format!("{program} shrink "))) {
             _ if flag.is_empty() => shrink,
             (Some(make), _) => {

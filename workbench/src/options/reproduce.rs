@@ -104,13 +104,14 @@ impl Options {
 
     /// The command that starts the workbench, which may not be on the PATH.
     fn workbench(&self) -> String {
-        match env::args_os().next().filter(|path| Path::new(path).ends_with("workbench")) {
-            Some(path) => quoted(path.display()),
+        let path = own_path();
+        if Path::new(&path).ends_with("workbench") {
+            quoted(path)
+        } else if self.is_of_make() {
             // With this feature, cargo reuses the libraries of the running simulation.
-            None if self.is_of_make() => {
-                "cargo run --package workbench --features allocator --".to_owned()
-            }
-            None => "workbench".to_owned(),
+            "cargo run --package workbench --features allocator --".to_owned()
+        } else {
+            cargo_run(&path).unwrap_or_else(|| "workbench".to_owned())
         }
     }
 
@@ -119,6 +120,26 @@ impl Options {
         let mut commands = self.reproduce_with.iter().chain(&self.reproduced_by);
         commands.any(|command| Invocation::read(command).is_some())
     }
+}
+
+/// The path by which this program was started.
+fn own_path() -> String {
+    env::args_os().next().map_or("workbench".to_owned(), |path| path.display().to_string())
+}
+
+/// The start of a command that runs this program again.
+pub(crate) fn this_program() -> String {
+    program_command(&own_path())
+}
+
+fn program_command(path: &str) -> String {
+    cargo_run(path).unwrap_or_else(|| quoted(path))
+}
+
+/// An example contains the user's code. After an edit, only `cargo run` would test the new code.
+fn cargo_run(path: &str) -> Option<String> {
+    let example = path.strip_prefix("target/debug/examples/")?;
+    Some(format!("cargo run --example {} --", quoted(example)))
 }
 
 pub(crate) fn with_seed(
@@ -133,7 +154,9 @@ pub(crate) fn with_seed(
         *name = subcommand;
     }
     add_flags(&mut words, &["--seed", &seed]);
-    words.into_iter().map(quoted).collect::<Vec<_>>().join(" ")
+    let mut words = words.into_iter();
+    let program = words.next().map(program_command);
+    program.into_iter().chain(words.map(quoted)).collect::<Vec<_>>().join(" ")
 }
 
 /// Rewrites the command given to `--reproduce-with` so that it runs only `seed`.
@@ -200,6 +223,7 @@ mod tests {
             ("bench test --test-count=9 --bin a b", "bench test --bin a b --seed 7"),
             ("bench test --bin a -- --seed 3 b", "bench test --bin a --seed 7 -- --seed 3 b"),
             ("stage sweep --seeds 9 -w echo", "stage test -w echo --seed 7"),
+            ("target/debug/examples/bank sweep", "cargo run --example bank -- test --seed 7"),
         ] {
             assert_eq!(with_seed(typed.split(' ').map(str::to_owned), "test", 7), expected);
         }

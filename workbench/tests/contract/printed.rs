@@ -62,7 +62,9 @@ fn type_command(
     report: &Output,
     outcomes: &[Outcome],
 ) -> Attempt {
-    let goal = command.split(' ').nth(1).unwrap_or_default();
+    let program_end = if command.starts_with("cargo run ") { " -- " } else { " " };
+    let (_, arguments) = command.split_once(program_end).unwrap_or_default();
+    let goal = arguments.split(' ').next().unwrap_or_default();
     if goal == "lab" {
         return open_lab(session, command);
     }
@@ -75,7 +77,7 @@ fn type_command(
     }
     let ran = session.reproduce(command, report)?;
     let (output, symptom) = (&ran.output, session.case.subject.symptom);
-    if !["simulate", "run", "test", "shrink"].contains(&goal) || command.contains("cargo run") {
+    if !["simulate", "run", "test", "shrink"].contains(&goal) {
         // `Session::run` has checked that it is accepted.
         return Ok(());
     }

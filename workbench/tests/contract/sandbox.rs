@@ -38,18 +38,19 @@ pub fn build_make_program() -> PathBuf {
     Path::new(REPOSITORY).join(target).join("make/program")
 }
 
-/// The sandbox's fake `cargo`. It runs the workbench, or prints the path of an existing program.
+/// The sandbox's fake `cargo`. It runs an existing program, or prints its path.
 #[expect(clippy::print_stdout, reason = "as cargo does")]
 pub fn cargo() -> ExitCode {
     let words: Vec<String> = env::args().skip(1).collect();
     let after =
         |word: &str| words.iter().position(|other| other == word).map(|at| &words[at + 1..]);
-    if words[0] == "run" {
-        let error = Command::new("workbench").args(after("--").unwrap_or_default()).exec();
-        panic!("cannot run the workbench: {error}");
-    }
     let program =
         after("--example").map_or("workbench".into(), |rest| format!("examples/{}", rest[0]));
+    if words[0] == "run" {
+        let mut command = Command::new(format!("target/debug/{program}"));
+        let error = command.args(after("--").unwrap_or_default()).exec();
+        panic!("cannot run {program}: {error}");
+    }
     println!(r#"{{"executable":"target/debug/{program}"}}"#);
     ExitCode::SUCCESS
 }

@@ -19,7 +19,7 @@ use world::text::counted;
 use super::background::{Background, Interrupt, POLL};
 use super::status_line::StatusLine;
 use crate::command::subprocess::stage_program::stage_crate;
-use crate::options::Options;
+use crate::options::{Options, this_program};
 use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::shrink::parallel::{Confirmed, Progress, shrink_processes};
 use crate::shrink::{Effort, Shrunk, shrink};
@@ -257,11 +257,10 @@ pub fn make_scenario_command(
     Some(make.with(Variable::Scenario, path))
 }
 
-/// The command line `PROGRAM COMMAND FLAGS`, with the name by which this program was started. If `node` is given, adds
+/// The command line `PROGRAM COMMAND FLAGS` for this program. If `node` is given, adds
 /// `--bin` and the node's arguments.
 pub fn command_line(command: &str, flags: &[&str], node: Option<&NodeCommand>) -> String {
-    let program = std::env::args_os().next().unwrap_or("workbench".into());
-    let mut words = vec![quoted(program.display()), command.into()];
+    let mut words = vec![this_program(), command.into()];
     words.extend(node.map(|node| format!("--bin {}", quoted(node.file.display()))));
     words.extend(flags.iter().map(quoted));
     if let Some(node) = node.filter(|node| !node.arguments.is_empty()) {
