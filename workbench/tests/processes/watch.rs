@@ -38,6 +38,7 @@ crate::tests![
     a_storm_is_reported_at_once,
     a_stall_is_shown_once_and_not_run_again,
     a_failure_ends_with_its_clues_and_its_hints,
+    warnings_do_not_push_a_pass_off_the_screen,
     h_shows_the_next_hint_and_starts_with_the_missed_checkpoint,
     h_does_not_continue_to_the_next_challenge,
     a_missed_checkpoint_is_shrunk,
@@ -399,6 +400,19 @@ fn assert_in_order(text: &str, parts: &[&str]) {
     for words in parts {
         (_, rest) = rest.split_once(words).unwrap_or_else(|| panic!("{words}: {text}"));
     }
+}
+
+fn warnings_do_not_push_a_pass_off_the_screen() {
+    let warning =
+        format!("warning: unused field\n --> my-stage/src/lib.rs:7:9\n{}", "  |\n".repeat(30));
+    let watch = Watch::of(launcher("forwards", FLAGS).with(|command, folder| {
+        fs::write(folder.join("warnings"), &warning).expect("a file");
+        command
+    }));
+    watch.wait_for("valid");
+    let stdout = watch.end().stdout;
+    assert!(stdout.contains("\nwarning: my-stage/src/lib.rs:7:9: unused field\n"), "{stdout}");
+    assert!(stdout.lines().count() < 24, "{stdout}");
 }
 
 fn a_failure_ends_with_its_clues_and_its_hints() {

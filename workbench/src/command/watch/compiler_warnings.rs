@@ -1,4 +1,4 @@
-//! Shortens the compiler's warnings to a line each, so that they fit on the screen beside a failure.
+//! Shortens the compiler's warnings to a line each, so that they fit on the screen beside a verdict.
 
 use anstream::adapter::strip_str;
 use world::text::counted;
@@ -23,7 +23,7 @@ pub fn in_brief(output: &str) -> String {
         text += &format!("warning: {location}: {message}\n");
     }
     if let more @ 1.. = warnings.len().saturating_sub(MAX_SHOWN) {
-        text += &format!("and {}, on the page\n", counted(more, "more warning"));
+        text += &format!("and {}\n", counted(more, "more warning"));
     }
     text
 }
@@ -50,6 +50,6 @@ mod tests {
             "\x1b[33mwarning\x1b[0m: unused `Future` that must be used\n  --> src/lib.rs:52:9\n";
         let brief = in_brief(&(import + future));
         assert!(brief.starts_with("warning: src/lib.rs:52:9: unused `Future`"), "{brief}");
-        assert!(brief.ends_with("\nand 2 more warnings, on the page\n"), "{brief}");
+        assert!(brief.ends_with("\nand 2 more warnings\n"), "{brief}");
     }
 }

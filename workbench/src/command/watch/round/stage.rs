@@ -9,6 +9,7 @@ use super::{Build, Round};
 use crate::assessment::{Assessment, FirstFailure, ProgressListener, Unmet};
 use crate::command::subprocess::child::Finished;
 use crate::command::subprocess::stage_program::StageProgram;
+use crate::command::watch::compiler_warnings;
 use crate::command::watch::round_outcome::{Observer, RoundKind, RoundOutcome, Took};
 use crate::store;
 
@@ -95,7 +96,7 @@ impl<O: Observer> ProgressListener for StageProgress<'_, O> {
 
         let rerun = self.round.rerun(self.round.flags(), seed).await?;
         let mut run = RoundOutcome { headline, ..self.round.valid_run(rerun).await? };
-        run.text.insert_str(0, &self.build.warnings);
+        run.text.insert_str(0, &compiler_warnings::in_brief(&self.build.warnings));
         self.round.observer.found(&run);
         self.first_run.replace(Some(run));
         Ok(())
