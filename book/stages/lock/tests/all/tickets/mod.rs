@@ -46,6 +46,23 @@ impl Handler for CountsAlone {
     }
 }
 
+/// Wrong on purpose: its numbers are unique and increasing, but have gaps.
+struct SkipsNumbers(Server);
+
+impl Handler for SkipsNumbers {
+    type Request = Request;
+    type Response = Response;
+
+    fn init(node: Node) -> Self {
+        SkipsNumbers(Server::init(node))
+    }
+
+    async fn handle(&self, Request::Take: Request) -> Result<Response> {
+        let Response::TakeOk { number } = self.0.take().await?;
+        Ok(Response::TakeOk { number: 2 * number })
+    }
+}
+
 struct Server {
     kv: Kv,
 }
@@ -105,6 +122,11 @@ fn is_rejected<S: Handler, W: Workload>() -> bool {
 #[test]
 fn the_model_rejects_nodes_that_count_alone() {
     assert!(is_rejected::<CountsAlone, Tickets>());
+}
+
+#[test]
+fn the_model_rejects_gaps() {
+    assert!(is_rejected::<SkipsNumbers, Tickets>());
 }
 
 #[test]
