@@ -15,7 +15,7 @@ use serde_json::value::RawValue;
 pub struct RawBody(Box<str>);
 
 impl RawBody {
-    /// Serialises `body`.
+    /// Serialises `body`. The result is valid JSON, unless a hand-written `Serialize` misreports a collection's length.
     pub fn of(body: &impl Serialize) -> serde_json::Result<RawBody> {
         Ok(RawBody(serde_json::to_string(body)?.into()))
     }
