@@ -1,36 +1,28 @@
 //! Replaces keys and values with numbers, which is what the checkers work on.
 
-#![expect(clippy::disallowed_types, reason = "nothing iterates over the hash map")]
-
-use std::collections::HashMap;
-
+use world::compact::IndexSet;
 use world::workload::imported::Notation;
 
 use super::edn::Value;
 
 /// The keys and values of a history. Two of them get the same number exactly if they are equal in EDN.
-pub struct Terms<'a> {
-    numbers: HashMap<&'a Value<'a>, i64>,
-    values: Vec<&'a Value<'a>>,
-}
+pub struct Terms<'a>(IndexSet<&'a Value<'a>>);
 
 impl<'a> Terms<'a> {
-    /// `empty` is the value that the checkers see as null: what a key holds before its first write.
+    /// `empty` is the value that the checkers see as null: what a key holds before its first write. Its number is 0,
+    /// which is [`Notation::NIL`].
     pub fn new(empty: &'a Value<'a>) -> Terms<'a> {
-        Terms { numbers: HashMap::from([(empty, Notation::NIL)]), values: vec![empty] }
+        Terms(IndexSet::from_iter([empty]))
     }
 
     pub fn number(&mut self, value: &'a Value<'a>) -> i64 {
-        *self.numbers.entry(value).or_insert_with(|| {
-            self.values.push(value);
-            self.values.len() as i64 - 1
-        })
+        let (index, _) = self.0.insert_full(value);
+        index as i64
     }
 
     /// The text of each term, indexed by its number.
     pub fn into_texts(self) -> Vec<String> {
-        drop(self.numbers);
-        self.values.iter().map(ToString::to_string).collect()
+        self.0.iter().map(ToString::to_string).collect()
     }
 }
 

@@ -168,6 +168,7 @@ impl<'a> JsonReader<'a> {
     }
 
     /// Skips whitespace, and returns the next byte.
+    #[inline]
     fn peek(&mut self) -> Option<u8> {
         loop {
             match *self.rest.as_bytes().first()? {
