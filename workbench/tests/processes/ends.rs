@@ -85,8 +85,7 @@ fn a_reply_to_init_that_is_not_a_valid_message_is_explained() {
     let reply = r#"{"src":"n0","dest":"c0","body":{"type":"init_ok","in_reply_to":1},"to":"c0"}"#;
     let script = format!("echo '{reply}'; cat >/dev/null");
     let finished = Launcher::of_script(&script).flags("-w echo --node-count 1").run();
-    let reason =
-        "It printed a line that is not a valid message (a message must not have the field \"to\"):";
+    let reason = "It printed a line that is not a valid message (a message has no field \"to\"):";
     let finished = finished.fails(255, &[&format!("{reason}\n  {reply}\n"), "The run failed"]);
     assert!(!finished.stderr.contains("flush"), "{}", finished.stderr);
 }

@@ -25,7 +25,7 @@ fn answered_with(workload: &str, kind: &str, body: &str) -> Finished {
 fn replies_of_the_wrong_shape_are_listed() {
     for (body, message) in [
         (r#"{"type":"echo_ok"}"#, "the field \"echo\" is missing from echo_ok"),
-        (r#"{"type":"echo_ok","echo":1,"to":2}"#, "echo_ok must not have the field \"to\""),
+        (r#"{"type":"echo_ok","echo":1,"to":2}"#, "echo_ok has no field \"to\""),
         (r#"{"type":"read_ok"}"#, "its type should be \"echo_ok\" and is \"read_ok\""),
         (r#"{"echo":1}"#, "its type should be \"echo_ok\" and is none"),
     ] {

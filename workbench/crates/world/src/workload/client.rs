@@ -191,10 +191,7 @@ pub(super) fn fields<'a, const N: usize>(
     match reply.iter().next() {
         Some((name, _)) => {
             let name = excerpt(name);
-            Err(MalformedReply::new(
-                format!("{kind} must not have the field"),
-                format!(" \"{name}\""),
-            ))
+            Err(MalformedReply::new(format!("{kind} has no field"), format!(" \"{name}\"")))
         }
         None => Ok(values),
     }
@@ -303,7 +300,7 @@ mod tests {
         let extra = r#","msg_id":1,"in_reply_to":1,"extra":1"#;
         assert_eq!(is_ready("init_ok", extra), Ok(()));
         let error = is_ready("topology_ok", extra).unwrap_err();
-        assert_eq!(error, "topology_ok must not have the field \"extra\"");
+        assert_eq!(error, "topology_ok has no field \"extra\"");
         assert_eq!(is_ready("topology_ok", ""), Ok(()));
         let reply = r#"{"type":"error","code":13,"text":"no disk"}"#;
         let error = super::is_ready("init_ok", Fields::read(reply).unwrap()).unwrap_err();
@@ -326,7 +323,7 @@ mod tests {
             (
                 "broadcast",
                 json!({"type": "broadcast_ok", "extra": 1}),
-                "info broadcast_ok must not have the field \"extra\"",
+                "info broadcast_ok has no field \"extra\"",
             ),
             (
                 "broadcast",
@@ -404,7 +401,7 @@ mod tests {
                 r#"{"type":"echo_ok","msg_id":"COUNT"}"#,
                 "its \"msg_id\" should be a whole number or left out",
             ),
-            (r#"{"type":"echo_ok","echo":1,"COUNT":1}"#, "echo_ok must not have the field"),
+            (r#"{"type":"echo_ok","echo":1,"COUNT":1}"#, "echo_ok has no field"),
         ] {
             for reply in ["1", "2"].map(|count| reply.replace("COUNT", count)) {
                 let fields = Fields::read(&reply).unwrap();

@@ -99,7 +99,7 @@ fn message(value: &RawValue) -> Result<(Message, Option<String>), String> {
     let wrong_id = wrong_id
         .map(|id| format!("its \"id\" is {}, and is ignored: omit that field", excerpt(id)));
     if let Some((name, _)) = fields.iter().next() {
-        return Err(format!("a message must not have the field \"{}\"", excerpt(name)));
+        return Err(format!("a message has no field \"{}\"", excerpt(name)));
     }
     if !body.get().starts_with('{') {
         return Err("its body is not a JSON object".into());
@@ -144,10 +144,7 @@ mod tests {
             (r#"{"src":"n0","body":{}}"#, "its \"dest\" is missing"),
             (r#"{"src":"n0","dest":null,"body":{}}"#, "its \"dest\" is not a string"),
             (r#"{"src":"n0","dest":"n1","body":7}"#, "its body is not a JSON object"),
-            (
-                r#"{"src":"n0","dest":"n1","body":{},"to":"n2"}"#,
-                "a message must not have the field \"to\"",
-            ),
+            (r#"{"src":"n0","dest":"n1","body":{},"to":"n2"}"#, "a message has no field \"to\""),
         ] {
             let (message, reason) = read(line.as_bytes());
             assert!(message.is_none(), "{line}");

@@ -138,11 +138,7 @@ mod tests {
             ("read", r#"{"type":"read_ok","value":null}"#, &format!("{number} null")),
             ("read", r#"{"type":"read_ok"}"#, "info the field \"value\" is missing from read_ok"),
             ("add", r#"{"type":"add_ok"}"#, "ok"),
-            (
-                "add",
-                r#"{"type":"add_ok","value":1}"#,
-                "info add_ok must not have the field \"value\"",
-            ),
+            ("add", r#"{"type":"add_ok","value":1}"#, "info add_ok has no field \"value\""),
             ("add", r#"{"type":"error","code":11,"text":"later"}"#, "info error 11: later"),
             ("read", r#"{"type":"error","code":14,"text":"no"}"#, "info error 14: no"),
         ] {
