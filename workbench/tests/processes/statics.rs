@@ -14,7 +14,7 @@ use rustix::time::{ClockId, clock_gettime};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use crate::harness::{Finished, Launcher};
+use crate::harness::{Finished, Launcher, this_program};
 use crate::simulated::{RUN_AS_SIMULATION, scenario_of, simulation};
 
 crate::tests![
@@ -27,6 +27,7 @@ crate::tests![
     a_correct_server_with_a_static_is_valid_and_deterministic,
     the_standard_library_is_simulated_in_a_nodes_process,
     a_node_in_its_own_process_shows_its_state_in_the_report,
+    a_nodes_process_has_the_name_of_the_simulation,
     tokio_tasks_in_a_nodes_process_are_paused_and_killed_on_time,
     state_in_a_file_is_rejected_before_anything_is_stored,
     a_save_from_another_thread_is_rejected_in_a_nodes_process,
@@ -107,6 +108,7 @@ impl Handler for Counts {
             "std" => json!([count, crate::unsimulated::id_from_the_standard_library()]),
             "clock" => json!(crate::unsimulated::id_from_the_standard_library()[0]),
             "with its pid" => json!([std::process::id(), count]),
+            "with its program" => json!([std::env::args().next(), count]),
             "in a file" => {
                 let count = fs::read("count").unwrap_or_default().len() + 1;
                 json!(fs::write("count", vec![0; count]).map(|()| count).expect("a file"))
@@ -185,6 +187,13 @@ fn a_node_in_its_own_process_shows_its_state_in_the_report() {
     let track = &finished.json("trace.json")["states"][0];
     let changes = track["changes"].as_array().expect("a track");
     assert!(changes.iter().any(|change| change[1] == json!({"count": 2})), "{track}");
+}
+
+fn a_nodes_process_has_the_name_of_the_simulation() {
+    let finished = counting("with its program", &format!("test {KILLS}")).run();
+    assert!(has_processes(&finished), "{}", finished.stderr);
+    let history = finished.text("history.json");
+    assert!(history.contains(&json!(this_program()).to_string()), "{history}");
 }
 
 fn nodes_do_not_share_a_static() {

@@ -78,8 +78,11 @@ impl OwnProcess {
         RAISE_LIMIT.call_once(open_files::maximise_limit);
         let (ours, theirs) = UnixStream::pair()?;
         let (turns, actions) = (BufWriter::new(ours.try_clone()?), BufReader::new(ours));
+        // The same command line, including the program's name, makes `main` choose the same server.
+        let mut arguments = env::args_os();
         let child = Command::new(this_program()?)
-            .args(env::args_os().skip(1))
+            .arg0(arguments.next().unwrap_or_default())
+            .args(arguments)
             .env(VARIABLE, "1")
             .stdin(OwnedFd::from(theirs))
             .process_group(0)
