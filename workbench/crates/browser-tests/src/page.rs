@@ -204,13 +204,13 @@ impl Page {
         Err(format!("still false after a minute: {condition}").into())
     }
 
-    /// Waits up to a minute for a redirect to an address that ends with `end`. [`Page::wait_for`] can't do that,
+    /// Waits up to a minute until the page has loaded an address that ends with `end`. [`Page::wait_for`] can't do that,
     /// because it polls from a script in the page, and navigation stops that script.
     pub async fn wait_for_redirect(&self, end: &str) -> Result<()> {
-        let has_arrived = async || {
-            let target = self.session.call("Target.getTargetInfo", json!({})).await?;
-            Ok(target["targetInfo"]["url"].as_str().is_some_and(|address| address.ends_with(end)))
-        };
+        let script =
+            format!("location.href.endsWith({end:?}) && document.readyState === 'complete'");
+        // Ignore errors, which occur while one document replaces the other.
+        let has_arrived = async || Ok(self.evaluate_in(None, &script).await.unwrap_or(false));
         poll(&format!("there was no redirect to {end}"), has_arrived).await
     }
 

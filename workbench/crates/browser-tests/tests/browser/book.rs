@@ -547,8 +547,8 @@ async fn old_addresses_redirect_in_a_book_opened_from_files(browser: &Browser) -
     ] {
         let page = browser.page(View::DESK).await?;
         page.open_file(&folder()?.join(file), fragment).await?;
-        // Leave the page open: Chromium rejects commands while the new document is attaching.
         page.wait_for_redirect(new).await?;
+        page.close().await?;
     }
     Ok(())
 }
