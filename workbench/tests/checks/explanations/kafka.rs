@@ -65,6 +65,24 @@ fn a_message_missing_from_one_node_is_explained_by_that_nodes_kill() {
 }
 
 #[test]
+fn a_shared_offset_is_explained_by_its_earliest_two_messages_and_not_by_later_kills() {
+    let mut run = Run::new();
+    send(&mut run, 100, 8, 0);
+    send(&mut run, 200, 9, 0);
+    for message in 1..=5 {
+        restart(&mut run, message * 1_000, "n0");
+        send(&mut run, message * 1_000 + 500, message.unsigned_abs(), 0);
+    }
+    let printed = printed(&run, Kafka);
+    assert_contains(
+        &printed,
+        "Why offset 0 of key 1 has several messages \
+         n0 acknowledged message 8 at offset 0, at 0.100 s \
+         n0 acknowledged message 9 at offset 0, at 0.200 s Why",
+    );
+}
+
+#[test]
 fn an_apparent_skip_is_explained_by_the_duplicated_message() {
     let mut run = Run::new();
     final_poll(&mut run, 0, json!([[0, 1], [1, 2], [2, 2]]));

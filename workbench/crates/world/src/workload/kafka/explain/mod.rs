@@ -245,10 +245,11 @@ fn answers<'a>(anomaly: &LogAnomaly<'a>, log: &KnownLog<'a>) -> Vec<Sighting<'a>
         (offset, message, writer)
     };
     match &anomaly.fault {
-        LogFault::InconsistentOffsets { index } => at(*index).collect(),
+        LogFault::InconsistentOffsets { index } => first_conflict(at(*index)),
         LogFault::Duplicate(message) => {
             let indices = log.indices.get(message).into_iter().flatten();
-            indices.flat_map(|index| at(*index)).filter(|(_, other, _)| other == message).collect()
+            let sightings = indices.flat_map(|index| at(*index));
+            first_conflict(sightings.filter(|(_, other, _)| other == message))
         }
         LogFault::Unseen { message, writer } | LogFault::Incomplete { message, writer, .. } => {
             vec![send(message, writer)]
@@ -274,6 +275,16 @@ fn answers<'a>(anomaly: &LogAnomaly<'a>, log: &KnownLog<'a>) -> Vec<Sighting<'a>
             [(from.0, from.1, *one), (to.0, to.1, *other)].into_iter().chain(skipped).collect()
         }
     }
+}
+
+/// Of replies that all contradict each other, returns the earliest two, in the order of the log. These two prove the
+/// anomaly. Citing later replies would also bring in later outages, which can't have caused it.
+fn first_conflict<'a>(sightings: impl Iterator<Item = Sighting<'a>>) -> Vec<Sighting<'a>> {
+    let mut sightings: Vec<_> = sightings.collect();
+    sightings.sort_by_key(|(.., by)| by.completion.time);
+    sightings.truncate(2);
+    sightings.sort_by_key(|&(offset, message, _)| (offset, message));
+    sightings
 }
 
 impl LogAnswer {
