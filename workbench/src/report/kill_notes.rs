@@ -46,7 +46,17 @@ pub(crate) fn kill_notes(run: &FinishedRun) -> Vec<String> {
     if let Some(activity) = history.activity()
         && let Ok(messages) = MessageWindow::of(run, Window::WHOLE_RUN, SAMPLED_MESSAGES)
     {
-        let about_disks = disk_notes(&messages, activity, interruptions.relevant_kills());
+        // If the explanation names killed nodes, the disks of the other nodes would only distract.
+        let is_named = |node| {
+            info.kills(node).any(|kill| {
+                described.contains(&kill.start()) || interruptions.outages.contains(&kill)
+            })
+        };
+        let mut kills = interruptions.relevant_kills();
+        if (0..info.nodes.count()).any(is_named) {
+            kills.retain(|(node, _)| is_named(*node));
+        }
+        let about_disks = disk_notes(&messages, activity, kills);
         notes.extend(about_disks.into_iter().take(MAX_DISK_NOTES));
     }
     notes

@@ -71,3 +71,40 @@ fn an_unused_disk_is_not_mentioned_if_nodes_use_a_key_value_service() {
     let (summary, story) = summary_and_story(Program::of::<KeyByKey<false>>());
     assert!(!summary.contains("disk") && !story.contains("disk"), "{summary}\n{story}");
 }
+
+/// Saves each request, and needs an answer from n1 before it replies to a client.
+struct AsksN1(Node);
+
+impl Handler for AsksN1 {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(node: Node) -> Self {
+        AsksN1(node)
+    }
+
+    async fn handle(&self, request: Value) -> Result<Value> {
+        self.0.disk().save(&request["type"])?;
+        if request["type"] == "ping" {
+            return Ok(json!({"type": "ping_ok"}));
+        }
+        ask(&self.0, "n1", json!({"type": "ping"})).await?;
+        Ok(json!({"type": "echo_ok", "echo": request["echo"]}))
+    }
+}
+
+#[test]
+fn an_explanation_that_names_a_killed_peer_omits_the_disks_of_other_nodes() {
+    let scenario = "workload = 'echo'\nnode-count = 2\navailability = 'total'\nsteps = [
+        { at = 0, node = 'n0', op = 'echo', value = 'hi' },
+        { at = 0.3, kill = 'n0' }, { at = 0.4, start = 'n0' },
+        { at = 1, kill = 'n1' },
+        { at = 2, node = 'n0', op = 'echo', value = 'hi' },
+        { at = 9, start = 'n1' }]";
+    let (program, options) = (Program::of::<AsksN1>(), scenario_options(scenario));
+    let unshrunk = shrink(Effort::Full, &program, &options, 1, |_| false).unwrap();
+    let run = judge_run(program, &options, 1).unwrap();
+    let summary = unshrunk.summarize(&run.finished()).why.unwrap().lines.join("\n");
+    assert!(summary.contains("n1 was killed at 1.000 s"), "{summary}");
+    assert!(!summary.contains("0.300 s"), "{summary}");
+}
