@@ -1,5 +1,6 @@
 //! Which kills and disks the summary of a smallest run mentions.
 
+use std::sync::Mutex;
 use std::time::Duration;
 
 use common::{Handler, Node, Result};
@@ -43,14 +44,15 @@ impl<const SAVES: bool> Handler for KeyByKey<SAVES> {
     }
 }
 
-/// The summary and the story of a run with two early kills, and one that interrupts a transaction.
-fn summary_and_story(program: Program) -> (String, String) {
-    let scenario = "workload = 'txn-list-append'\nnode-count = 3\nsteps = [
-        { at = 0.1, kill = 'n0' }, { at = 0.2, start = 'n0' },
-        { at = 0.3, kill = 'n1' }, { at = 0.4, start = 'n1' },
-        { at = 2, node = 'n1', op = 'txn', value = [['append', 7, 1], ['append', 8, 1]] },
-        { at = 2.1, kill = 'n1' },
-        { at = 3, node = 'n2', op = 'txn', value = [['r', 7], ['r', 8]] }]";
+/// A run with two early kills, and one that interrupts a transaction.
+const INTERRUPTED_TRANSACTION: &str = "workload = 'txn-list-append'\nnode-count = 3\nsteps = [
+    { at = 0.1, kill = 'n0' }, { at = 0.2, start = 'n0' },
+    { at = 0.3, kill = 'n1' }, { at = 0.4, start = 'n1' },
+    { at = 2, node = 'n1', op = 'txn', value = [['append', 7, 1], ['append', 8, 1]] },
+    { at = 2.1, kill = 'n1' },
+    { at = 3, node = 'n2', op = 'txn', value = [['r', 7], ['r', 8]] }]";
+
+fn summary_and_story(program: Program, scenario: &str) -> (String, String) {
     let options = scenario_options(scenario);
     let unshrunk = shrink(Effort::Full, &program, &options, 1, |_| false).unwrap();
     let run = judge_run(program, &options, 1).unwrap();
@@ -60,7 +62,7 @@ fn summary_and_story(program: Program) -> (String, String) {
 
 #[test]
 fn the_kill_during_an_operation_replaces_earlier_kills_and_their_disks() {
-    let (summary, _) = summary_and_story(Program::of::<KeyByKey<true>>());
+    let (summary, _) = summary_and_story(Program::of::<KeyByKey<true>>(), INTERRUPTED_TRANSACTION);
     let end = "n1 was killed at 2.100 s\nbefore its kill at 2.100 s, n1 last saved 7 at 2.000 s";
     assert!(summary.ends_with(end), "{summary}");
     assert!(!summary.contains("0.300 s") && !summary.contains("n0"), "{summary}");
@@ -68,7 +70,8 @@ fn the_kill_during_an_operation_replaces_earlier_kills_and_their_disks() {
 
 #[test]
 fn an_unused_disk_is_not_mentioned_if_nodes_use_a_key_value_service() {
-    let (summary, story) = summary_and_story(Program::of::<KeyByKey<false>>());
+    let (summary, story) =
+        summary_and_story(Program::of::<KeyByKey<false>>(), INTERRUPTED_TRANSACTION);
     assert!(!summary.contains("disk") && !story.contains("disk"), "{summary}\n{story}");
 }
 
@@ -101,10 +104,52 @@ fn an_explanation_that_names_a_killed_peer_omits_the_disks_of_other_nodes() {
         { at = 1, kill = 'n1' },
         { at = 2, node = 'n0', op = 'echo', value = 'hi' },
         { at = 9, start = 'n1' }]";
-    let (program, options) = (Program::of::<AsksN1>(), scenario_options(scenario));
-    let unshrunk = shrink(Effort::Full, &program, &options, 1, |_| false).unwrap();
-    let run = judge_run(program, &options, 1).unwrap();
-    let summary = unshrunk.summarize(&run.finished()).why.unwrap().lines.join("\n");
+    let (summary, _) = summary_and_story(Program::of::<AsksN1>(), scenario);
     assert!(summary.contains("n1 was killed at 1.000 s"), "{summary}");
     assert!(!summary.contains("0.300 s"), "{summary}");
+}
+
+/// A register that is only in the memory of n1. The other nodes forward their requests.
+struct RegisterOnN1 {
+    node: Node,
+    value: Mutex<Value>,
+}
+
+impl Handler for RegisterOnN1 {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(node: Node) -> Self {
+        RegisterOnN1 { node, value: Mutex::new(json!(0)) }
+    }
+
+    async fn handle(&self, request: Value) -> Result<Value> {
+        let value = if self.node.id() == "n1" {
+            self.node.disk().save(&"not the value")?;
+            let mut value = self.value.lock().unwrap();
+            if request["type"] == "write" {
+                *value = request["value"].clone();
+            }
+            value.clone()
+        } else {
+            let forwarded = json!({"type": request["type"], "value": request["value"]});
+            ask(&self.node, "n1", forwarded).await?["value"].take()
+        };
+        match request["type"] == "write" {
+            true => Ok(json!({"type": "write_ok"})),
+            false => Ok(json!({"type": "read_ok", "value": value})),
+        }
+    }
+}
+
+#[test]
+fn the_disk_of_a_node_that_lost_a_write_is_mentioned_even_if_no_client_talked_to_it() {
+    let scenario = "workload = 'lin-kv'\nnode-count = 3\nsteps = [
+        { at = 0.5, node = 'n0', op = 'write', value = [0, 0] },
+        { at = 1, node = 'n0', op = 'write', value = [0, 3] },
+        { at = 1.5, kill = 'n0' },
+        { at = 2, kill = 'n1' }, { at = 2.1, start = 'n1' },
+        { at = 3, node = 'n2', op = 'read', value = [0] }]";
+    let (summary, _) = summary_and_story(Program::of::<RegisterOnN1>(), scenario);
+    assert!(summary.contains("before its kill at 2.000 s, n1 last saved"), "{summary}");
 }
