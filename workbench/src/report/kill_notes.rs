@@ -46,19 +46,8 @@ pub(crate) fn kill_notes(run: &FinishedRun) -> Vec<String> {
     if let Some(activity) = history.activity()
         && let Ok(messages) = MessageWindow::of(run, Window::WHOLE_RUN, SAMPLED_MESSAGES)
     {
-        // A reason without suspects selects its own outages. If it names killed nodes, the disks of the other nodes
-        // would only distract. With suspects, the node that lost data may be among those that are only counted.
-        let selects_outages =
-            explanation.reasons.first().is_some_and(|first| first.reason.suspects().is_empty());
-        let is_named = |node| {
-            info.kills(node).any(|kill| {
-                described.contains(&kill.start()) || interruptions.outages.contains(&kill)
-            })
-        };
-        let mut kills = interruptions.relevant_kills();
-        if selects_outages && (0..info.nodes.count()).any(is_named) {
-            kills.retain(|(node, _)| is_named(*node));
-        }
+        let mentioned = explanation.mentioned_outages(&info.partitions, &notes);
+        let kills = interruptions.relevant_kills(&mentioned);
         let about_disks = disk_notes(&messages, activity, kills);
         notes.extend(about_disks.into_iter().take(MAX_DISK_NOTES));
     }

@@ -142,14 +142,47 @@ impl Handler for RegisterOnN1 {
     }
 }
 
+/// The summary of a run in which n1 loses a write that n0 acknowledged. The arguments are additional steps.
+fn summary_of_lost_write(before_write: &str, after_write: &str) -> String {
+    let scenario = format!(
+        "workload = 'lin-kv'\nnode-count = 4\nsteps = [
+        {before_write}
+        {{ at = 0.5, node = 'n0', op = 'write', value = [0, 0] }},
+        {{ at = 1, node = 'n0', op = 'write', value = [0, 3] }},
+        {after_write}
+        {{ at = 2, kill = 'n1' }}, {{ at = 2.1, start = 'n1' }},
+        {{ at = 3, node = 'n2', op = 'read', value = [0] }}]"
+    );
+    summary_and_story(Program::of::<RegisterOnN1>(), &scenario).0
+}
+
+const NOTE_ABOUT_N1: &str = "before its kill at 2.000 s, n1 last saved";
+
 #[test]
-fn the_disk_of_a_node_that_lost_a_write_is_mentioned_even_if_no_client_talked_to_it() {
-    let scenario = "workload = 'lin-kv'\nnode-count = 3\nsteps = [
-        { at = 0.5, node = 'n0', op = 'write', value = [0, 0] },
-        { at = 1, node = 'n0', op = 'write', value = [0, 3] },
-        { at = 1.5, kill = 'n0' },
-        { at = 2, kill = 'n1' }, { at = 2.1, start = 'n1' },
-        { at = 3, node = 'n2', op = 'read', value = [0] }]";
-    let (summary, _) = summary_and_story(Program::of::<RegisterOnN1>(), scenario);
-    assert!(summary.contains("before its kill at 2.000 s, n1 last saved"), "{summary}");
+fn the_disk_of_a_killed_node_is_noted_even_if_no_client_talked_to_it() {
+    let n0_stays_down = "{ at = 1.5, kill = 'n0' },";
+    let n0_restarts = "{ at = 1.5, kill = 'n0' }, { at = 1.6, start = 'n0' },";
+    for faults in [n0_stays_down, n0_restarts] {
+        let summary = summary_of_lost_write("", faults);
+        assert!(summary.contains(NOTE_ABOUT_N1), "{summary}");
+    }
+}
+
+#[test]
+fn the_disk_of_a_killed_node_is_noted_even_if_its_kill_is_only_counted() {
+    let summary = summary_of_lost_write(
+        "",
+        "{ at = 1.1, kill = 'n0' }, { at = 1.2, start = 'n0' },
+        { at = 1.3, kill = 'n0' }, { at = 1.4, start = 'n0' },
+        { at = 1.5, kill = 'n0' }, { at = 1.6, start = 'n0' },",
+    );
+    assert!(summary.contains("not shown: 1 kill at 2.000 s, of n1"), "{summary}");
+    assert!(summary.contains(NOTE_ABOUT_N1), "{summary}");
+}
+
+#[test]
+fn the_disk_of_a_node_is_not_noted_if_the_explanation_omits_its_kill() {
+    let summary =
+        summary_of_lost_write("{ at = 0.1, kill = 'n3' }, { at = 0.2, start = 'n3' },", "");
+    assert!(summary.contains(NOTE_ABOUT_N1) && !summary.contains("n3"), "{summary}");
 }

@@ -1,5 +1,7 @@
 //! Finds the *outages* (kills and pauses) that hit a node while it was executing an operation involved in a violation.
 
+use std::cmp::Reverse;
+
 use world::record::history::{History, Kind};
 use world::record::outages::Outage;
 use world::time::Time;
@@ -49,27 +51,40 @@ impl<'a> Interruptions<'a> {
         }
     }
 
-    /// The kills that may explain the violation, since a killed node keeps only what is on its disk. In the result,
-    /// `(2, 0)` means the first kill of node 2.
+    /// The kills that may explain the violation, since a killed node keeps only what is on its disk. The result has at
+    /// most one kill per node, and `(2, 0)` means the first kill of node 2.
     ///
-    /// The best candidates are kills that interrupted the violation's operations. Next come kills of the nodes involved
-    /// in the violation, and then kills of other nodes. Only the best group is returned, with one kill per node.
-    /// Unless it interrupted an operation, a kill doesn't count if its node restarted only after the violation.
-    pub fn relevant_kills(&self) -> Vec<(usize, usize)> {
+    /// Kills that interrupted the violation's operations come first, then kills of the nodes involved in the violation,
+    /// and then kills of other nodes. If there are kills among the outages that the explanation has `mentioned`, only
+    /// those kills count, because another one would point the reader away from the explanation.
+    pub fn relevant_kills(&self, mentioned: &[(String, Time)]) -> Vec<(usize, usize)> {
         let nodes = 0..self.info.nodes.count();
-        let has_restarted = |kill: &&Outage| kill.until.unwrap_or(Time::MAX) <= self.evidence_end;
-        let kills = |node| self.info.kills(node).take_while(has_restarted);
-        let interrupting = nodes.clone().filter_map(|node| {
-            Some((node, self.info.kills(node).position(|kill| self.outages.contains(&kill))?))
-        });
-        let end = self.symptoms.last().map_or(Time::ZERO, |symptom| symptom.at);
-        let latest = nodes.filter_map(|node| {
-            let earlier = kills(node).filter(|kill| kill.from <= end).count();
-            kills(node).next().map(|_| (node, earlier.saturating_sub(1)))
-        });
-        let is_involved = |(node, _): &_| self.symptoms.iter().any(|symptom| symptom.node == *node);
-        let (involved, others) = latest.partition(is_involved);
-        let choices: [Vec<_>; 3] = [interrupting.collect(), involved, others];
-        choices.into_iter().find(|kills| !kills.is_empty()).unwrap_or_default()
+        let is_mentioned = |kill: &Outage| mentioned.contains(&kill.start());
+        let mentions_kills = nodes.clone().flat_map(|node| self.info.kills(node)).any(is_mentioned);
+
+        let mut ranked = vec![];
+        for node in nodes {
+            let mut kills: Vec<(usize, &Outage)> = self.info.kills(node).enumerate().collect();
+            kills.retain(|(_, kill)| !mentions_kills || is_mentioned(kill));
+            if let Some((incarnation, kill)) = self.most_relevant(kills) {
+                let has_interrupted = self.outages.contains(&kill);
+                let is_involved = self.symptoms.iter().any(|symptom| symptom.node == node);
+                ranked.push((Reverse((has_interrupted, is_involved)), node, incarnation));
+            }
+        }
+        ranked.sort();
+        ranked.into_iter().map(|(_, node, incarnation)| (node, incarnation)).collect()
+    }
+
+    /// Chooses among the numbered `kills` of one node: the first kill that interrupted an operation, or else the latest
+    /// kill before the last symptom, or else the earliest kill.
+    fn most_relevant(&self, mut kills: Vec<(usize, &'a Outage)>) -> Option<(usize, &'a Outage)> {
+        if let Some(interrupting) = kills.iter().find(|(_, kill)| self.outages.contains(kill)) {
+            return Some(*interrupting);
+        }
+        // What a node has forgotten can't matter until the node has restarted.
+        kills.retain(|(_, kill)| kill.until.unwrap_or(Time::MAX) <= self.evidence_end);
+        let last_symptom = self.symptoms.last().map_or(Time::ZERO, |symptom| symptom.at);
+        kills.iter().rfind(|(_, kill)| kill.from <= last_symptom).or(kills.first()).copied()
     }
 }

@@ -296,8 +296,23 @@ impl Explanation {
     pub fn described_outages(&self, partitions: &[PartitionRecord]) -> Vec<(String, Time)> {
         let Some(first @ Explained { reason, .. }) = self.reasons.first() else { return vec![] };
         let at = first.in_words(partitions).at;
-        let (noted, _) = outage_notes::choose(&self.outages, &reason.suspects(), at);
-        noted.into_iter().map(Outage::start).chain(reason.described_outages()).collect()
+        let (described, _) = outage_notes::choose(&self.outages, &reason.suspects(), at, &[]);
+        described.into_iter().map(Outage::start).chain(reason.described_outages()).collect()
+    }
+
+    /// The node and the start of each outage that the first paragraph describes or counts, if it ends with these `notes`.
+    pub fn mentioned_outages(
+        &self,
+        partitions: &[PartitionRecord],
+        notes: &[String],
+    ) -> Vec<(String, Time)> {
+        let Some(first @ Explained { reason, .. }) = self.reasons.first() else { return vec![] };
+        let at = first.in_words(partitions).at;
+        let (described, omitted) =
+            outage_notes::choose(&self.outages, &reason.suspects(), at, notes);
+        let noted = self.outages.iter().filter(|outage| notes.contains(&outage.in_words()));
+        let outages = described.into_iter().chain(omitted).chain(noted);
+        outages.map(Outage::start).chain(reason.described_outages()).collect()
     }
 
     /// Summarises the violations that weren't displayed: `Not shown: 13 lost values; see results.json`.

@@ -23,14 +23,7 @@ pub(super) fn describe(
     at: Time,
     notes: &[String],
 ) -> Vec<String> {
-    // An outage in the notes has interrupted an operation, so the outages before the violation would only distract.
-    let mut outages = outages.to_vec();
-    if !notes.is_empty()
-        && outages.extract_if(.., |outage| notes.contains(&outage.in_words())).count() > 0
-    {
-        outages.retain(|outage| outage.meets(at, Time::MAX));
-    }
-    let (mut described, mut omitted) = choose(&outages, suspects, at);
+    let (mut described, mut omitted) = choose(outages, suspects, at, notes);
     if described.len() + omitted.len() <= MAX_DESCRIBED {
         described.append(&mut omitted);
     }
@@ -46,11 +39,19 @@ pub(super) fn choose<'a>(
     outages: &'a [Outage],
     suspects: &[(String, Time)],
     at: Time,
+    notes: &[String],
 ) -> (Vec<&'a Outage>, Vec<&'a Outage>) {
+    // An outage in the notes has interrupted an operation, so the outages before the violation would only distract.
+    let mut outages: Vec<&Outage> = outages.iter().collect();
+    if !notes.is_empty()
+        && outages.extract_if(.., |outage| notes.contains(&outage.in_words())).count() > 0
+    {
+        outages.retain(|outage| outage.meets(at, Time::MAX));
+    }
     let times = || suspects.iter().map(|(_, time)| *time);
     let Some(end) = times().max() else { return (vec![], vec![]) };
     let start = times().fold(at, Time::min);
-    let relevant = by_relevance(outages, suspects, start, end);
+    let relevant = by_relevance(&outages, suspects, start, end);
     let described = relevant[..relevant.len().min(MAX_DESCRIBED)].to_vec();
     // A killed replica can lose data even if no client talked to it. So the summary of omitted outages includes the
     // kills of nodes that aren't suspects.
@@ -58,14 +59,14 @@ pub(super) fn choose<'a>(
         relevant.contains(outage)
             || (outage.kind == OutageKind::Killed && (start..=end).contains(&outage.from))
     };
-    let omitted = outages.iter().filter(matters).filter(|outage| !described.contains(outage));
+    let omitted = outages.into_iter().filter(matters).filter(|outage| !described.contains(outage));
     let omitted = omitted.collect();
     (described, omitted)
 }
 
 /// The outages that may explain a violation, most relevant first. `start` is the time when the violation begins.
 fn by_relevance<'a>(
-    outages: &'a [Outage],
+    outages: &[&'a Outage],
     suspects: &[(String, Time)],
     start: Time,
     end: Time,
@@ -79,7 +80,8 @@ fn by_relevance<'a>(
     };
     let mut ranked = vec![];
     for (node, until) in suspects {
-        let all = outages.iter().filter(|outage| outage.node == *node && outage.from <= *until);
+        let all =
+            outages.iter().copied().filter(|outage| outage.node == *node && outage.from <= *until);
         let mut kills = all.clone().filter(is_kill);
         let mut chosen: Vec<_> = kills.clone().filter(|kill| kill.from >= start).collect();
         if chosen.is_empty() {
