@@ -13,6 +13,7 @@ test-browser: book
 lint: no_variables
 	$(CARGO) fmt --all --check
 	CARGO_BUILD_WARNINGS=deny $(CARGO) clippy --workspace --all-targets
+	CARGO_BUILD_WARNINGS=deny $(CARGO) clippy --workspace --test learners
 	CARGO_BUILD_WARNINGS=deny $(CARGO) doc --workspace --no-deps --lib --bin puzzles --example simulate-echo
 
 bench: no_variables

@@ -169,6 +169,7 @@ changed) test_changes "${2:-}" ;;
 all)
     test_packages "$all_packages"
     echo "Not tested here: how pages look in a browser. \`make test-browser\` does that."
+    echo "The learners' designs have their own command too: sh workbench/scripts/test.sh only --test learners"
     ;;
 rest)
     # With the same packages as in `make test`, cargo builds nothing again.
