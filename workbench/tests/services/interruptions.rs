@@ -186,3 +186,41 @@ fn the_disk_of_a_node_is_not_noted_if_the_explanation_omits_its_kill() {
         summary_of_lost_write("{ at = 0.1, kill = 'n3' }, { at = 0.2, start = 'n3' },", "");
     assert!(summary.contains(NOTE_ABOUT_N1) && !summary.contains("n3"), "{summary}");
 }
+
+#[test]
+fn the_disk_of_a_described_kill_is_noted_before_those_of_counted_kills() {
+    let scenario = "workload = 'lin-kv'\nnode-count = 5\nsteps = [
+        { at = 0.5, node = 'n4', op = 'write', value = [0, 0] },
+        { at = 1, node = 'n4', op = 'write', value = [0, 3] },
+        { at = 2, kill = 'all' }, { at = 2.1, start = 'all' },
+        { at = 2.5, node = 'n0', op = 'write', value = [0, 0] },
+        { at = 2.6, node = 'n2', op = 'write', value = [0, 0] },
+        { at = 2.7, node = 'n4', op = 'write', value = [0, 3] },
+        { at = 2.8, kill = 'all' }, { at = 2.9, start = 'all' },
+        { at = 3, node = 'n4', op = 'read', value = [0] }]";
+    let (summary, _) = summary_and_story(Program::of::<RegisterOnN1>(), scenario);
+    let first_note = summary.lines().find(|line| line.contains("disk") || line.contains("saved"));
+    assert_eq!(first_note, Some("n4 never used its disk"), "{summary}");
+}
+
+#[test]
+fn a_pause_during_an_operation_does_not_hide_the_kill_that_lost_the_write() {
+    let scenario = "workload = 'lin-kv'\nnode-count = 3\nlatency = 10\nsteps = [
+        { at = 0.5, node = 'n0', op = 'write', value = [0, 0] },
+        { at = 1, node = 'n0', op = 'write', value = [0, 3] },
+        { at = 2, kill = 'all' }, { at = 3, start = 'all' },
+        { at = 4, kill = 'n0' },
+        { at = 5, node = 'n2', op = 'read', value = [0] },
+        { at = 5.005, pause = 'n2' }, { at = 5.1, resume = 'n2' }]";
+    let (summary, _) = summary_and_story(Program::of::<RegisterOnN1>(), scenario);
+    assert!(summary.contains("was killed at 2.000 s") && summary.contains("disk"), "{summary}");
+}
+
+#[test]
+fn a_lost_value_has_a_note_about_the_disk_of_the_node_that_acknowledged_it() {
+    let scenario = "workload = 'broadcast'\nnode-count = 1\nsteps = [
+        { at = 1, node = 'n0', op = 'broadcast', value = 0 },
+        { at = 2, kill = 'n0' }, { at = 3, start = 'n0' }]";
+    let (summary, _) = summary_and_story(Program::of::<broadcast_3b::Server>(), scenario);
+    assert!(summary.ends_with("n0 never used its disk"), "{summary}");
+}

@@ -17,6 +17,8 @@ pub(crate) struct Interruptions<'a> {
     pub outages: Vec<&'a Outage>,
     /// When the evidence for the violation was complete, or `Time::MAX` if that is unknown.
     pub evidence_end: Time,
+    /// When the last read revealed the violation, which can be long after the operations involved.
+    revealed_at: Time,
     symptoms: Vec<Symptom>,
     info: &'a RunInfo,
 }
@@ -39,7 +41,10 @@ impl<'a> Interruptions<'a> {
         let symptoms = violation.map_or(vec![], |violation| violation.symptoms(info, history));
         ends.extend(symptoms.iter().map(|symptom| symptom.at));
         let evidence_end = ends.into_iter().max().unwrap_or(Time::MAX);
-        Interruptions { outages, evidence_end, symptoms, info }
+        let [_, last_read] =
+            violation.map_or([Time::MAX; 2], |violation| violation.period(info, history));
+        let revealed_at = evidence_end.max(last_read);
+        Interruptions { outages, evidence_end, revealed_at, symptoms, info }
     }
 
     /// Marks each line in `faults` as essential if it describes one of these outages. Essential lines are never cut.
@@ -54,22 +59,34 @@ impl<'a> Interruptions<'a> {
     /// The kills that may explain the violation, since a killed node keeps only what is on its disk. The result has at
     /// most one kill per node, and `(2, 0)` means the first kill of node 2.
     ///
-    /// Kills that interrupted the violation's operations come first, then kills of the nodes involved in the violation,
-    /// and then kills of other nodes. If there are kills among the outages that the explanation has `mentioned`, only
-    /// those kills count, because another one would point the reader away from the explanation.
+    /// If there are kills among the outages that the explanation has `mentioned`, only those kills count, because another
+    /// one would point the reader away from the explanation. Kills that interrupted the violation's operations come first.
+    /// The others follow in the order of `mentioned`, or else start with the nodes involved in the violation.
     pub fn relevant_kills(&self, mentioned: &[(String, Time)]) -> Vec<(usize, usize)> {
         let nodes = 0..self.info.nodes.count();
-        let is_mentioned = |kill: &Outage| mentioned.contains(&kill.start());
-        let mentions_kills = nodes.clone().flat_map(|node| self.info.kills(node)).any(is_mentioned);
+        let position = |kill: &Outage| mentioned.iter().position(|start| *start == kill.start());
+        let mut all_kills = nodes.clone().flat_map(|node| self.info.kills(node));
+        let mentions_kills = all_kills.any(|kill| position(kill).is_some());
 
         let mut ranked = vec![];
         for node in nodes {
             let mut kills: Vec<(usize, &Outage)> = self.info.kills(node).enumerate().collect();
-            kills.retain(|(_, kill)| !mentions_kills || is_mentioned(kill));
-            if let Some((incarnation, kill)) = self.most_relevant(kills) {
+            // What a node has forgotten can't matter until the node has restarted.
+            kills.retain(|(_, kill)| {
+                let restarted = kill.until.unwrap_or(Time::MAX);
+                if self.outages.contains(kill) {
+                    true
+                } else if mentions_kills {
+                    position(kill).is_some() && restarted <= self.revealed_at
+                } else {
+                    restarted <= self.evidence_end
+                }
+            });
+            if let Some((incarnation, kill)) = self.most_relevant(&kills) {
                 let has_interrupted = self.outages.contains(&kill);
                 let is_involved = self.symptoms.iter().any(|symptom| symptom.node == node);
-                ranked.push((Reverse((has_interrupted, is_involved)), node, incarnation));
+                let rank = (Reverse(has_interrupted), position(kill), Reverse(is_involved));
+                ranked.push((rank, node, incarnation));
             }
         }
         ranked.sort();
@@ -78,13 +95,10 @@ impl<'a> Interruptions<'a> {
 
     /// Chooses among the numbered `kills` of one node: the first kill that interrupted an operation, or else the latest
     /// kill before the last symptom, or else the earliest kill.
-    fn most_relevant(&self, mut kills: Vec<(usize, &'a Outage)>) -> Option<(usize, &'a Outage)> {
-        if let Some(interrupting) = kills.iter().find(|(_, kill)| self.outages.contains(kill)) {
-            return Some(*interrupting);
-        }
-        // What a node has forgotten can't matter until the node has restarted.
-        kills.retain(|(_, kill)| kill.until.unwrap_or(Time::MAX) <= self.evidence_end);
+    fn most_relevant(&self, kills: &[(usize, &'a Outage)]) -> Option<(usize, &'a Outage)> {
+        let interrupting = kills.iter().find(|(_, kill)| self.outages.contains(kill));
         let last_symptom = self.symptoms.last().map_or(Time::ZERO, |symptom| symptom.at);
-        kills.iter().rfind(|(_, kill)| kill.from <= last_symptom).or(kills.first()).copied()
+        let latest = kills.iter().rfind(|(_, kill)| kill.from <= last_symptom);
+        interrupting.or(latest).or(kills.first()).copied()
     }
 }

@@ -301,6 +301,7 @@ impl Explanation {
     }
 
     /// The node and the start of each outage that the first paragraph describes or counts, if it ends with these `notes`.
+    /// The outages that are only counted come last.
     pub fn mentioned_outages(
         &self,
         partitions: &[PartitionRecord],
@@ -311,8 +312,9 @@ impl Explanation {
         let (described, omitted) =
             outage_notes::choose(&self.outages, &reason.suspects(), at, notes);
         let noted = self.outages.iter().filter(|outage| notes.contains(&outage.in_words()));
-        let outages = described.into_iter().chain(omitted).chain(noted);
-        outages.map(Outage::start).chain(reason.described_outages()).collect()
+        let mut mentioned = reason.described_outages();
+        mentioned.extend(noted.chain(described).chain(omitted).map(Outage::start));
+        mentioned
     }
 
     /// Summarises the violations that weren't displayed: `Not shown: 13 lost values; see results.json`.

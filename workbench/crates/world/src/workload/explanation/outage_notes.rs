@@ -41,11 +41,10 @@ pub(super) fn choose<'a>(
     at: Time,
     notes: &[String],
 ) -> (Vec<&'a Outage>, Vec<&'a Outage>) {
-    // An outage in the notes has interrupted an operation, so the outages before the violation would only distract.
-    let mut outages: Vec<&Outage> = outages.iter().collect();
-    if !notes.is_empty()
-        && outages.extract_if(.., |outage| notes.contains(&outage.in_words())).count() > 0
-    {
+    // A kill in the notes has interrupted an operation, so the outages before the violation would only distract.
+    let (noted, mut outages): (Vec<&Outage>, Vec<&Outage>) =
+        outages.iter().partition(|outage| !notes.is_empty() && notes.contains(&outage.in_words()));
+    if noted.iter().any(is_kill) {
         outages.retain(|outage| outage.meets(at, Time::MAX));
     }
     let times = || suspects.iter().map(|(_, time)| *time);
