@@ -93,9 +93,9 @@ make maelstrom                        download the real Maelstrom
 make clean                            delete build output, but not store/
 
 For contributors:
-make test-changed                     run the tests that your changes can affect
-make test-all                         run all tests, including the book's
+make test-all                         run all but the slow tests
 make test-all INSTA_UPDATE=always     accept changed snapshots and pages
+make test-changed                     the part of test-all your changes affect
 make test-rest                        the part of test-all that make test omits
 make test-browser                     test the reports and the book in a browser
                                       (CHROMIUM=/path/to/chromium)

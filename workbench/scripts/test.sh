@@ -78,6 +78,12 @@ test_packages() {
     cargo_test "$selected" --doc
 }
 
+list_omitted_suites() {
+    echo "These slow suites were not run:"
+    echo "  make test-browser"
+    echo "  sh workbench/scripts/test.sh only --test learners"
+}
+
 # test_only FLAG...: runs the tests that these flags of `cargo test` select. Cargo's features depend on the packages, so
 # only with the same packages as in `test_packages` does it build nothing again.
 test_only() {
@@ -134,6 +140,7 @@ test_changes() {
     affected=$(printf '%s\n' "$files" | affected_packages)
     test_packages "$affected"
     echo "Tested for the changes since $base:$selected"
+    list_omitted_suites
 }
 
 # Tests a report and the book's first page in a browser.
@@ -168,14 +175,14 @@ case $1 in
 changed) test_changes "${2:-}" ;;
 all)
     test_packages "$all_packages"
-    echo "Not tested here: how pages look in a browser. \`make test-browser\` does that."
-    echo "The learners' designs have their own command too: sh workbench/scripts/test.sh only --test learners"
+    list_omitted_suites
     ;;
 rest)
     # With the same packages as in `make test`, cargo builds nothing again.
     cargo_test "verdict-tests $top_level_stages" --test all -- $slow_tests
     tested_stages=$top_level_stages
     test_packages "$all_packages" "common verdict-tests"
+    list_omitted_suites
     ;;
 only) shift && test_only "$@" ;;
 browser) test_in_browser ;;
