@@ -109,6 +109,30 @@ fn an_explanation_that_names_a_killed_peer_omits_the_disks_of_other_nodes() {
     assert!(!summary.contains("0.300 s"), "{summary}");
 }
 
+#[test]
+fn an_explanation_that_names_a_paused_peer_omits_the_disks_of_earlier_kills() {
+    let scenario = "workload = 'echo'\nnode-count = 2\navailability = 'total'\nsteps = [
+        { at = 0, node = 'n0', op = 'echo', value = 'hi' },
+        { at = 0.3, kill = 'n0' }, { at = 0.4, start = 'n0' },
+        { at = 1, pause = 'n1' },
+        { at = 2, node = 'n0', op = 'echo', value = 'hi' },
+        { at = 9, resume = 'n1' }]";
+    let (summary, _) = summary_and_story(Program::of::<AsksN1>(), scenario);
+    assert!(summary.contains("n1 was paused from 1.000 s"), "{summary}");
+    assert!(!summary.contains("0.300 s"), "{summary}");
+}
+
+#[test]
+fn an_explanation_without_outages_notes_only_the_disk_of_the_node_involved() {
+    let scenario = "workload = 'echo'\nnode-count = 2\navailability = 'total'\nsteps = [
+        { at = 0, node = 'n0', op = 'echo', value = 'hi' },
+        { at = 0.3, kill = 'all' }, { at = 0.4, start = 'all' },
+        { at = 1, partition = 'n0 | n1' },
+        { at = 2, node = 'n0', op = 'echo', value = 'hi' }]";
+    let (summary, _) = summary_and_story(Program::of::<AsksN1>(), scenario);
+    assert!(summary.contains("n0 last saved") && !summary.contains("n1 last saved"), "{summary}");
+}
+
 /// A register that is only in the memory of n1. The other nodes forward their requests.
 struct RegisterOnN1 {
     node: Node,

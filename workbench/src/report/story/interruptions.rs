@@ -59,38 +59,38 @@ impl<'a> Interruptions<'a> {
     /// The kills that may explain the violation, since a killed node keeps only what is on its disk. The result has at
     /// most one kill per node, and `(2, 0)` means the first kill of node 2.
     ///
-    /// If there are kills among the outages that the explanation has `mentioned`, only those kills count, because another
-    /// one would point the reader away from the explanation. Kills that interrupted the violation's operations come first.
-    /// The others follow in the order of `mentioned`, or else start with the nodes involved in the violation.
+    /// If the explanation has `mentioned` outages, only the kills among them count, because another kill would point the
+    /// reader away from the explanation. They keep their order, except that a kill during an operation comes first.
+    /// Otherwise, the result has the kills of the nodes involved in the violation, or else those of the other nodes.
     pub fn relevant_kills(&self, mentioned: &[(String, Time)]) -> Vec<(usize, usize)> {
-        let nodes = 0..self.info.nodes.count();
         let position = |kill: &Outage| mentioned.iter().position(|start| *start == kill.start());
-        let mut all_kills = nodes.clone().flat_map(|node| self.info.kills(node));
-        let mentions_kills = all_kills.any(|kill| position(kill).is_some());
-
         let mut ranked = vec![];
-        for node in nodes {
+        for node in 0..self.info.nodes.count() {
             let mut kills: Vec<(usize, &Outage)> = self.info.kills(node).enumerate().collect();
             // What a node has forgotten can't matter until the node has restarted.
             kills.retain(|(_, kill)| {
                 let restarted = kill.until.unwrap_or(Time::MAX);
                 if self.outages.contains(kill) {
                     true
-                } else if mentions_kills {
-                    position(kill).is_some() && restarted <= self.revealed_at
-                } else {
+                } else if mentioned.is_empty() {
                     restarted <= self.evidence_end
+                } else {
+                    position(kill).is_some() && restarted <= self.revealed_at
                 }
             });
             if let Some((incarnation, kill)) = self.most_relevant(&kills) {
                 let has_interrupted = self.outages.contains(&kill);
-                let is_involved = self.symptoms.iter().any(|symptom| symptom.node == node);
-                let rank = (Reverse(has_interrupted), position(kill), Reverse(is_involved));
-                ranked.push((rank, node, incarnation));
+                ranked.push(((Reverse(has_interrupted), position(kill)), (node, incarnation)));
             }
         }
         ranked.sort();
-        ranked.into_iter().map(|(_, node, incarnation)| (node, incarnation)).collect()
+        let mut kills: Vec<(usize, usize)> = ranked.into_iter().map(|(_, kill)| kill).collect();
+
+        let is_involved = |(node, _): &_| self.symptoms.iter().any(|symptom| symptom.node == *node);
+        if mentioned.is_empty() && kills.iter().any(is_involved) {
+            kills.retain(is_involved);
+        }
+        kills
     }
 
     /// Chooses among the numbered `kills` of one node: the first kill that interrupted an operation, or else the latest
