@@ -85,6 +85,12 @@ fn type_command(
         check_not_failed(session, output, ran.outcome.as_slice());
         return Ok(());
     }
+    // A comparison lists every seed whose verdicts differ, even if the bug stays hidden and the correct node is undecided.
+    let seed = command.rsplit_once(" SEED=").unwrap_or_default().1;
+    if report.says(&format!("seed {seed}: wrong valid")) {
+        session.check(PrintedCommandsWork, ran.is_valid(), output, "the comparison calls it valid");
+        return Ok(());
+    }
     let fails =
         ran.outcome.as_ref().is_some_and(|outcome| !outcome.is("valid")) || ran.shows(symptom);
     session.expect(PrintedCommandsWork, fails, output, "it doesn't reproduce the failure")?;
