@@ -41,7 +41,7 @@ mod subjects;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::ExitCode;
-use std::sync::Arc;
+use std::sync::{Arc, RwLock};
 
 use libtest_mimic::{Arguments, Failed, Trial};
 
@@ -87,6 +87,7 @@ fn run_tests() -> ExitCode {
     let nightly = sample::nightly(&cases, sandbox::default_seed().parse().expect("a seed"));
     let fixed_seeds = correct_servers::trials(&cases, &make_program);
     let counts = Arc::new(RunCounts::default());
+    let machine = Arc::new(RwLock::new(()));
     let mut cases: Vec<_> = cases.into_iter().enumerate().collect();
     // Real processes take longest, so they start first.
     cases.sort_by_key(|(_, case)| case.host == Host::Simulated);
@@ -98,8 +99,8 @@ fn run_tests() -> ExitCode {
         let prefix = |sample: &BTreeSet<_>, name| if sample.contains(&index) { name } else { "" };
         let prefixes = [prefix(&nightly, "nightly::"), prefix(&pairwise, "pairwise::")];
         let name = prefixes.concat() + &case.name();
-        let counts = counts.clone();
-        let trial = Trial::test(name, move || test(case, &make_program, &counts));
+        let (counts, machine) = (counts.clone(), machine.clone());
+        let trial = Trial::test(name, move || test(case, &make_program, &counts, &machine));
         is_listed.then(|| trial.with_ignored_flag(!is_sampled || case.is_skipped()))
     });
     let trials =
@@ -108,14 +109,23 @@ fn run_tests() -> ExitCode {
     if counts.are_mostly_decided() { status } else { ExitCode::FAILURE }
 }
 
-fn test(case: Case, make_program: &Path, counts: &RunCounts) -> Result<(), Failed> {
+/// Cases share the `machine`, and can overload it. So a case's last attempt waits until it has the machine to itself.
+fn test(
+    case: Case,
+    make_program: &Path,
+    counts: &RunCounts,
+    machine: &RwLock<()>,
+) -> Result<(), Failed> {
     let mut seed = sandbox::default_seed().parse()?;
     let mut attempts = 1..=ATTEMPTS;
     loop {
+        let is_last = attempts.next() == Some(ATTEMPTS);
+        let _shared = (!is_last).then(|| machine.read());
+        let _exclusive = is_last.then(|| machine.write());
         let mut session = Session::new(case, make_program);
         let is_conclusive = exercise::exercise(&mut session, &mut seed).is_ok();
         // The last violation is the one that made the attempt inconclusive. Timing doesn't excuse the others.
-        if is_conclusive || session.violations.len() > 1 || attempts.next() == Some(ATTEMPTS) {
+        if is_conclusive || session.violations.len() > 1 || is_last {
             counts.add(&session);
             return session.into_result();
         }
